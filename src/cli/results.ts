@@ -7,12 +7,12 @@ import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup } from "../config/reading.ts";
 import { shortKey } from "../daemon/reports/log-lines.ts";
 import { gimpsRecordResult } from "../gimps/result.ts";
-import { ALONE_BELOW } from "../search/limits.ts";
-import { type Page, recordsOf } from "../search/page.ts";
+import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
+import { type Batch, recordsOf } from "../search/batch.ts";
 import type { ResultRecord } from "../search/record.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
-import { LedgerReader, type PageRange } from "../storage/reader.ts";
+import { LedgerReader, type BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
 import { CommandError } from "./endings.ts";
 
@@ -27,7 +27,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 });
 
 /** Printed if there are no results, since these exponents are never in the database. */
-const NOT_STORED = `exponents below ${ALONE_BELOW}, and those with a very small factor, are not stored`;
+const NOT_STORED = `exponents below ${MIN_SHARED_EXPONENT}, and those with a very small factor, are not stored`;
 
 export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
 	command: "results",
@@ -50,16 +50,16 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 	const reader = new LedgerReader(folder);
 	try {
 		const whyLeftOut = config.all || config.mine ? () => null : untrustedReasons(reader, folder);
-		const { pages, doubleChecked, leftOut } = overview(reader, range, whyLeftOut);
+		const { batches, doubleChecked, leftOut } = overview(reader, range, whyLeftOut);
 		const reasons = [...leftOut].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
 		if (reasons.length > 0) process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		let printed = 0;
-		// A page is a signed batch of results. Pages that were added after overview() are not printed.
-		for (const page of reader.pages(range).take(pages)) {
-			if (whyLeftOut(page.key) !== null) continue;
-			for (const record of recordsIn(page, range)) {
-				const result = gimpsRecordResult(record, { time: new Date(page.time * 1_000) });
-				const line = doubleChecked.has(record.exponent) ? { ...result, key: shortKey(page.key) } : result;
+		// A batch is a signed batch of results. Batches that were added after overview() are not printed.
+		for (const batch of reader.batches(range).take(batches)) {
+			if (whyLeftOut(batch.key) !== null) continue;
+			for (const record of recordsIn(batch, range)) {
+				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
+				const line = doubleChecked.has(record.exponent) ? { ...result, key: shortKey(batch.key) } : result;
 				printed++;
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
@@ -97,28 +97,30 @@ function folderOf({ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIO
 	throw new CommandError(`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`);
 }
 
-/** Returns the number of pages, the exponents for which several results are printed, and the numbers of results that are left out, by reason. */
-function overview(reader: LedgerReader, range: PageRange, whyLeftOut: WhyLeftOut) {
+/** Returns the number of batches, the exponents for which several results are printed, and the numbers of results that are left out, by reason. */
+function overview(reader: LedgerReader, range: BatchRange, whyLeftOut: WhyLeftOut) {
 	const seen = new Set<number>();
 	const doubleChecked = new Set<number>();
 	const leftOut = new Map<string, { records: number; readonly keys: Set<string> }>();
-	let pages = 0;
-	for (const page of reader.pages(range)) {
-		pages++;
-		const records = recordsIn(page, range);
-		const reason = whyLeftOut(page.key);
+	let batches = 0;
+	for (const batch of reader.batches(range)) {
+		batches++;
+		const records = recordsIn(batch, range);
+		const reason = whyLeftOut(batch.key);
 		if (reason === null) {
 			for (const { exponent } of records) (seen.has(exponent) ? doubleChecked : seen).add(exponent);
 		} else if (records.length > 0) {
 			const each = leftOut.get(reason) ?? { records: 0, keys: new Set() };
-			leftOut.set(reason, { records: each.records + records.length, keys: each.keys.add(page.key) });
+			leftOut.set(reason, { records: each.records + records.length, keys: each.keys.add(batch.key) });
 		}
 	}
-	return { pages, doubleChecked, leftOut };
+	return { batches, doubleChecked, leftOut };
 }
 
-/** Returns the results in a page that belong to the range. For --mine, those that others computed are left out: imported factors and checked proofs. */
-function recordsIn(page: Page, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: PageRange) {
+/** Returns the results in a batch that belong to the range. For --mine, those that others computed are left out: imported factors and checked proofs. */
+function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange) {
 	const isByOthers = (record: ResultRecord): boolean => (record.kind === "factor" ? record.isListed : record.isByProof) === true;
-	return recordsOf(page).filter((record) => record.exponent >= from && record.exponent <= to && (key === undefined || !isByOthers(record)));
+	return recordsOf(batch).filter(
+		(record) => record.exponent >= from && record.exponent <= to && (key === undefined || !isByOthers(record)),
+	);
 }

@@ -19,7 +19,7 @@ import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import { wireForm } from "../protocol/messages/kinds.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../protocol/messages/parse.ts";
 import { dividesMersenne, refutes } from "../search/exponents.ts";
-import type { PagesRead } from "../search/shared/events.ts";
+import type { BatchesRead } from "../search/shared/events.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import { Transport } from "../net/transport.ts";
 import { createEngineAdapter, type EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
@@ -102,7 +102,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 		refutes,
 		secondsPerCheck: (exponent) => secondsPerCheck(checkEngine, exponent),
 		isFactor: dividesMersenne,
-		isSaidComposite: (exponent) => lists.isSaidComposite(exponent),
+		isListedComposite: (exponent) => lists.isListedComposite(exponent),
 		secondsPerTest: (exponent) => engine.estimateSeconds(exponent),
 		shareDone: (exponent) => work.shareDone(exponent),
 		...(respond && {
@@ -187,11 +187,11 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 
 	// Storage
 	let unreadable: string | null = null;
-	/** Peers may ask for a damaged page again and again, so each error is logged once. */
-	const nothingRead = ({ message }: Error): PagesRead => {
+	/** Peers may ask for a damaged batch again and again, so each error is logged once. */
+	const nothingRead = ({ message }: Error): BatchesRead => {
 		if (message !== unreadable) recorder.write("ledger", { ledger: message });
 		unreadable = message;
-		return { pages: [], bytes: 0, left: [] };
+		return { batches: [], bytes: 0, remaining: [] };
 	};
 
 	const driver = new Driver(core, {
@@ -199,20 +199,20 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 		observer: recorder,
 		connections: {
 			send: ({ to, message }) => conditioner.send(to, message),
-			"hang-up": ({ link, reason }) => conditioner.hangUp(link, reason),
+			"close-link": ({ link, reason }) => conditioner.hangUp(link, reason),
 			dial: ({ address, learnedFrom }) => transport.dial(address, learnedFrom),
 			trust: ({ link }) => transport.trust(link),
-			merit: ({ link, merit }) => transport.credit(link, merit),
+			credit: ({ link, credit }) => transport.credit(link, credit),
 			"await-drain": ({ link }) => transport.drained(link, () => feed({ type: "drained", link })),
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		storage: {
 			write: (records, durable, onStored) => void ledger.keep(records, { durable }).then(() => onStored(null), onStored),
-			"read-pages": ({ id: order, wants }) =>
+			"read-batches": ({ id: order, wants }) =>
 				void ledger
-					.pages(wants)
+					.batches(wants)
 					.catch(nothingRead)
-					.then((read) => feed({ type: "pages-read", id: order, ...read })),
+					.then((read) => feed({ type: "batches-read", id: order, ...read })),
 		},
 		signatures: createVerifier(feed),
 		engine: {
@@ -222,7 +222,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 		},
 		proofs: {
 			"read-piece": ({ id: order, hash, at }) => proofs.read(order, hash, at),
-			"keep-piece": ({ hash, at, bytes }) => proofs.keep(hash, at, bytes),
+			"store-piece": ({ hash, at, bytes }) => proofs.keep(hash, at, bytes),
 			"check-proof": ({ exponent, hash }) => proofs.check(exponent, hash),
 			"drop-proof": ({ hash }) => proofs.drop(hash),
 		},

@@ -99,10 +99,10 @@ async function begin(config: NodeConfig, { rename, linesLost }: DaemonDependenci
 	recorder.write("listening", { ...listening, ...joined, ...invited, name, http, key });
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 	if (!isLoopback(config.host) && config["network-key"] === null) recorder.write("open-to-all", { host: listening.host, hint });
-	driver.feed({ type: "start", remembered: rememberedBy(ledger, key) });
+	driver.feed({ type: "start", restored: rememberedBy(ledger, key) });
 	transport.join();
 	await lists.read();
-	await ledger.records((records) => driver.feed({ type: "remembered-records", records }));
+	await ledger.records((records) => driver.feed({ type: "restored-records", records }));
 	driver.feed({ type: "loaded" });
 	void lists.start();
 	const sample = (): void => recorder.searchRate.sample(clock.now(), node.workDone());

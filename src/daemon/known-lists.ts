@@ -77,7 +77,7 @@ export class KnownLists {
 		this.#store?.close();
 	}
 
-	isSaidComposite(exponent: number): boolean {
+	isListedComposite(exponent: number): boolean {
 		let [low, high] = [0, this.#composites.length];
 		while (low < high) {
 			const middle = (low + high) >>> 1;

@@ -1,16 +1,16 @@
 // What the node database says at the start of a node: the state that the core resumes with, and whether the node may still use its key.
-import type { RememberedCore } from "../node/events.ts";
+import type { RestoredCore } from "../node/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import type { Retired } from "../storage/identity.ts";
 import type { Ledger } from "../storage/open-ledger.ts";
 
 /** ownKey: the public key of this node. */
-export function rememberedBy({ remembered }: Ledger, ownKey: string): RememberedCore {
+export function rememberedBy({ remembered }: Ledger, ownKey: string): RestoredCore {
 	const { primes, peers, standing, lostKey, ...search } = remembered;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: primeIn(prime.message) })), peers },
-		search: { ...search, ...standing, isDoubtful: lostKey === ownKey },
+		search: { ...search, ...standing, needsRecovery: lostKey === ownKey },
 	};
 }
 

@@ -3,7 +3,7 @@
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
 import type { Alone, AloneInput } from "../search/alone.ts";
-import { ALONE_BELOW } from "../search/limits.ts";
+import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import type { Input, Output } from "./events.ts";
@@ -47,8 +47,8 @@ export class Core {
 	#dispatch(now: number, input: Input): void {
 		switch (input.type) {
 			case "start":
-				this.#toNode(now, { type: "start", remembered: input.remembered.node });
-				if (input.remembered.search !== null) this.#toSearch(now, { type: "start", remembered: input.remembered.search });
+				this.#toNode(now, { type: "start", restored: input.restored.node });
+				if (input.restored.search !== null) this.#toSearch(now, { type: "start", restored: input.restored.search });
 				return;
 			case "timer":
 				this.#toNode(now, input);
@@ -76,14 +76,15 @@ export class Core {
 		for (const output of this.node.handle(now, input))
 			switch (output.type) {
 				case "search":
-				case "rest":
+				case "stop-search":
 				case "linked":
 				case "unlinked":
 				case "shared-message":
 					this.#toSearch(now, output);
 					break;
 				default:
-					if (output.type === "heard" && output.message.msg_type === "PRIME") this.shared?.finders.claimed(now, output.message.data);
+					if (output.type === "message-received" && output.message.msg_type === "PRIME")
+						this.shared?.finders.claimed(now, output.message.data);
 					this.#outputs.push(output);
 					if (output.type === "check") this.#toSearch(now, { type: "claim-test-started", exponent: output.exponent });
 			}
@@ -94,7 +95,7 @@ export class Core {
 			switch (output.type) {
 				case "found":
 					// As in the base protocol, a prime is announced at once, and the node pauses before it searches again.
-					this.#toNode(now, { ...output, isOutOfOrder: this.shared !== null && output.exponent >= ALONE_BELOW });
+					this.#toNode(now, { ...output, isOutOfOrder: this.shared !== null && output.exponent >= MIN_SHARED_EXPONENT });
 					if (!this.node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
 					break;
 				case "confirmed":

@@ -13,7 +13,7 @@ import type { SharedSearchDependencies, SharedSearchOptions } from "../search/sh
 import { SharedSearch } from "../search/shared/shared-search.ts";
 import { Core } from "./core.ts";
 import { Driver, type DriverDependencies } from "./driver.ts";
-import type { RememberedCore } from "./events.ts";
+import type { RestoredCore } from "./events.ts";
 
 export interface CoreOptions extends Omit<NodeOptions, "key"> {
 	/** "alone": as in the base protocol, each node searches by itself and signs nothing. */
@@ -30,18 +30,18 @@ type CoreDependencies = NodeDependencies & SharedSearchDependencies;
 export function startNode(
 	options: CoreOptions,
 	dependencies: CoreDependencies & DriverDependencies,
-	remembered: RememberedCore = { node: { primes: [], peers: [] }, search: options.search === "alone" ? null : NO_SEARCH },
+	remembered: RestoredCore = { node: { primes: [], peers: [] }, search: options.search === "alone" ? null : NO_SEARCH },
 	records?: PackedRecords,
 ) {
 	const core = createCore(options, dependencies);
 	const driver = new Driver(core, dependencies);
-	driver.feed({ type: "start", remembered });
-	if (records !== undefined) driver.feed({ type: "remembered-records", records });
+	driver.feed({ type: "start", restored: remembered });
+	if (records !== undefined) driver.feed({ type: "restored-records", records });
 	driver.feed({ type: "loaded" });
 	return { core, driver };
 }
 
-const NO_SEARCH = { journals: [], forks: [], isDoubtful: false, unwritten: [], lease: null, known: [], wrong: [] };
+const NO_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
 
 export function createCore(options: CoreOptions, dependencies: CoreDependencies): Core {
 	const { search, searchOptions } = options;

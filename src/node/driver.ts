@@ -6,7 +6,7 @@
 // that depends on it is sent.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
-import type { Kept } from "../search/shared/events.ts";
+import type { SearchChange } from "../search/shared/events.ts";
 import type { Core } from "./core.ts";
 import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput, StorageOutput } from "./events.ts";
 
@@ -21,13 +21,13 @@ export interface Clock {
 /** One function for each output of a group. events.ts says what it must do, and by which input it answers. */
 export type Handlers<Group extends Output> = { readonly [One in Group as One["type"]]: (output: One) => void };
 
-interface Storage extends Handlers<Extract<StorageOutput, { readonly type: "read-pages" }>> {
+interface Storage extends Handlers<Extract<StorageOutput, { readonly type: "read-batches" }>> {
 	/** Calls back once: with null when the records would survive (durable: also a power cut), with an error if they could not be written. */
 	write(records: Records, isDurable: boolean, done: Done): void;
 }
 
 /** Records of the protocol and of the search. */
-export interface Records extends Kept {
+export interface Records extends SearchChange {
 	readonly primes?: readonly AcceptedPrime[];
 }
 
@@ -100,7 +100,7 @@ export class Driver {
 		if (output.type === "send")
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
 		if (output.type === "record") this.#store({ primes: [output] }, true);
-		else if (output.type === "keep") this.#store(output.kept, output.isDurable);
+		else if (output.type === "store") this.#store(output.change, output.isDurable);
 		else this.#handlers[output.type]?.(output);
 		this.#dependencies.observer.performed(output, now);
 	}

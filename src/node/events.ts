@@ -3,14 +3,14 @@
 //
 // The contract, which driver.ts implements: hand over one input at a time, perform its outputs in the order given, then set the timer for core.timerAt().
 // Outputs that need time to perform, such as a test, are answered by a later input.
-import type { NodeInput, NodeOutput, RememberedNode } from "../protocol/events.ts";
-import type { Remembered, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
+import type { NodeInput, NodeOutput, RestoredNode } from "../protocol/events.ts";
+import type { RestoredSearch, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
 
 /** What a node knows from its earlier runs. */
-export interface RememberedCore {
-	readonly node: RememberedNode;
+export interface RestoredCore {
+	readonly node: RestoredNode;
 	/** Null for a node without a shared search. */
-	readonly search: Remembered | null;
+	readonly search: RestoredSearch | null;
 }
 
 type FromProtocol<Type extends NodeOutput["type"]> = Extract<NodeOutput, { readonly type: Type }>;
@@ -29,11 +29,11 @@ type FromSurroundings =
 	| "wake-up"
 	| "reset";
 /** The core passes these from the protocol to the search, or makes them itself. */
-type Internal = "search" | "pause" | "rest" | "linked" | "unlinked" | "shared-message" | "claim-test-started" | "claim-tested";
+type Internal = "search" | "pause" | "stop-search" | "linked" | "unlinked" | "shared-message" | "claim-test-started" | "claim-tested";
 
 export type Input =
 	/** The first input, exactly once. */
-	| { readonly type: "start"; readonly remembered: RememberedCore }
+	| { readonly type: "start"; readonly restored: RestoredCore }
 	/** Answers "check". outcome: of the test that was made for it, which then counts as the search's own; null if there was none. */
 	| (Extract<NodeInput, { readonly type: "verdict" }> & { readonly outcome: TestOutcome | null })
 	| Extract<NodeInput, { readonly type: FromSurroundings }>
@@ -41,21 +41,21 @@ export type Input =
 
 export type Output = ConnectionOutput | StorageOutput | SignatureOutput | EngineOutput | ProofOutput | ReportOutput;
 
-export type ConnectionOutput = FromProtocol<"send" | "dial" | "trust" | "merit" | "hang-up" | "ban"> | FromSearch<"await-drain">;
+export type ConnectionOutput = FromProtocol<"send" | "dial" | "trust" | "credit" | "close-link" | "ban"> | FromSearch<"await-drain">;
 
 /**
- * Write-ahead: "record" and "keep" must be stored before any later "send" whose message depends on them (KINDS[type].waitsForRecords). Other outputs need
+ * Write-ahead: "record" and "store" must be stored before any later "send" whose message depends on them (KINDS[type].waitsForRecords). Other outputs need
  * not wait. The driver holds those messages back and repeats failed writes, so storage only has to write.
  */
-export type StorageOutput = FromProtocol<"record"> | FromSearch<"keep" | "read-pages">;
+export type StorageOutput = FromProtocol<"record"> | FromSearch<"store" | "read-batches">;
 
 /** Check Ed25519 signatures. */
-export type SignatureOutput = FromProtocol<"verify"> | FromSearch<"verify-pages" | "verify-leases">;
+export type SignatureOutput = FromProtocol<"verify"> | FromSearch<"verify-batches" | "verify-leases">;
 
 export type EngineOutput = FromProtocol<"check"> | FromSearch<"test" | "cancel">;
 
 /** Files of proofs, named by their hash. They are transferred in pieces, in order. */
-export type ProofOutput = FromSearch<"read-piece" | "keep-piece" | "check-proof" | "drop-proof">;
+export type ProofOutput = FromSearch<"read-piece" | "store-piece" | "check-proof" | "drop-proof">;
 
 /** For logs, counters and the page. Nothing has to be done. */
-type ReportOutput = FromProtocol<"heard" | "dropped" | "fault" | "event"> | FromSearch<"event">;
+type ReportOutput = FromProtocol<"message-received" | "dropped" | "fault" | "event"> | FromSearch<"event">;

@@ -18,7 +18,7 @@ export function respondBy(respond: Respond, message: Message, dependencies: Cust
 	const { peers, primes } = base;
 	const isPrime = message.msg_type === "PRIME";
 	const duplicate = base.hasSeen(message);
-	perform({ type: "heard", message, duplicate });
+	perform({ type: "message-received", message, duplicate });
 	if (isPrime && !duplicate && !primes.isVerified(message.data) && refutes(message.data)) return perform({ type: "refuted", message });
 	const { exponent: biggest_prime, finder: biggest_prime_sender } = primes.largest;
 	const hasSeen = (other: OwnMessage): boolean => base.hasSeen(other);

@@ -64,14 +64,14 @@ export interface LinkOpened {
 	readonly isRelayed?: boolean | undefined;
 }
 
-export interface RememberedNode {
+export interface RestoredNode {
 	readonly primes: readonly AcceptedPrime[];
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
 }
 
 export type NodeInput =
 	/** The first input, exactly once. */
-	| { readonly type: "start"; readonly remembered: RememberedNode }
+	| { readonly type: "start"; readonly restored: RestoredNode }
 	| { readonly type: "opened"; readonly opened: LinkOpened }
 	| { readonly type: "dial-failed"; readonly address: string; readonly reason: string }
 	/** A search in the DHT has found these addresses, dht:KEY, of other nodes. isBack: before it this node itself was offline. */
@@ -99,11 +99,11 @@ export interface Recipient {
 }
 
 /** A reason to keep a link: it brought new and correct information, or answered a PING after this time. */
-type Merit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
+type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
 
 /** The outputs are performed in order. */
 export type NodeOutput =
-	| Extract<BaseOutput, { readonly type: "record" | "search" | "rest" }>
+	| Extract<BaseOutput, { readonly type: "record" | "search" | "stop-search" }>
 	/** A peer claims that 2^exponent - 1 is prime: find out, without waiting for long tests. Answered by "verdict". */
 	| { readonly type: "check"; readonly exponent: number }
 	/** Queue the message on each of the links; ignore links that are closed. Messages on one link keep their order. */
@@ -116,13 +116,13 @@ export type NodeOutput =
 	/** The peer has sent a valid message: allow long lines on the link, and stop counting it as silent. */
 	| { readonly type: "trust"; readonly link: number }
 	/** Close the link after sending what was queued before; read nothing more. Answered by "closed". */
-	| { readonly type: "hang-up"; readonly link: number; readonly reason: string }
+	| { readonly type: "close-link"; readonly link: number; readonly reason: string }
 	/** A reason to keep the link when there are too many. */
-	| { readonly type: "merit"; readonly link: number; readonly merit: Merit }
+	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
 	/** Refuse connections from this host for this time. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
 	/** A valid message was received. For display only. */
-	| { readonly type: "heard"; readonly message: AnyMessage; readonly duplicate: boolean }
+	| { readonly type: "message-received"; readonly message: AnyMessage; readonly duplicate: boolean }
 	/** Check an Ed25519 signature. Answered by "verified". */
 	| { readonly type: "verify"; readonly id: number; readonly key: string; readonly text: string; readonly sig: string }
 	/** These three are for the shared search. */

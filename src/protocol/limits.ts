@@ -66,7 +66,7 @@ export const FORWARD_RATE: Rate = { burst: 800, eachSecond: 80 };
 
 /** The rate of LEASEs on one link. A node forwards leases once a second. Each LEASE costs as many signature checks as it contains leases. */
 export const LEASE_RATE: Rate = { burst: 100, eachSecond: 5 };
-/** The rate of HAVEs on one link. A node announces new pages every 2 s, more often near the end of a search, and thousands of journals when a link opens. */
+/** The rate of HAVEs on one link. A node announces new batches every 2 s, more often near the end of a search, and thousands of journals when a link opens. */
 export const HAVE_RATE: Rate = { burst: 200, eachSecond: 5 };
 /** The rate of WANTs on one link. Each is answered from the disk. */
 export const WANT_RATE: Rate = { burst: 100, eachSecond: 50 };

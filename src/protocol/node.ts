@@ -18,7 +18,7 @@ import type { Message, Prime } from "./base/messages.ts";
 import { BaseNode } from "./base/node.ts";
 import { Claims } from "./claims.ts";
 import { respondBy } from "./custom-respond.ts";
-import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RememberedNode } from "./events.ts";
+import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
 import { Keys } from "./keys.ts";
 import { RUMOUR_RATE } from "./limits.ts";
 import type { PeerLink } from "./links/peer-link.ts";
@@ -77,7 +77,7 @@ export class Node {
 		const { awake } = this.base;
 		switch (input.type) {
 			case "start": {
-				const { primes, peers } = input.remembered;
+				const { primes, peers } = input.restored;
 				for (const prime of primes) this.#remember(prime);
 				this.#toBase(now, { type: "start" });
 				return this.links.start(now, peers);
@@ -157,7 +157,7 @@ export class Node {
 		if (msg_type === "PING" || msg_type === "PONG") return this.#respond(now, link, message);
 		if (msg_type === "PRIME") return this.#prime(now, link, message);
 		this.#toBase(now, { type: "alive", peer: link.peer! });
-		this.#emit({ type: "heard", message, duplicate: false });
+		this.#emit({ type: "message-received", message, duplicate: false });
 		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.identify(now, link, message);
 		if (msg_type === "HAVE") link.version ??= versionOf(message.data);
 		if (this.links.admits(now, link, msg_type)) this.#emit({ type: "shared-message", from: link.recipient, message });
@@ -198,8 +198,8 @@ export class Node {
 		if (respond === undefined) this.#toBase(now, { type: "message", message });
 		else {
 			const toBase = (input: BaseInput): void => this.#toBase(now, input);
-			// "heard" is only reported: the function decides itself whether to believe a duplicate, which #fromBase() would do.
-			const perform = (output: BaseOutput): void => (output.type === "heard" ? this.#emit(output) : this.#fromBase(now, output));
+			// "message-received" is only reported: the function decides itself whether to believe a duplicate, which #fromBase() would do.
+			const perform = (output: BaseOutput): void => (output.type === "message-received" ? this.#emit(output) : this.#fromBase(now, output));
 			respondBy(respond, message, { id: this.#options.id, base: this.base, refutes, ...this.#keys.rules, toBase, perform });
 		}
 		this.#answeredLink = null;
@@ -217,7 +217,7 @@ export class Node {
 		switch (output.type) {
 			case "send":
 				return this.#outbox.send(now, output.to, output.message, link);
-			case "heard":
+			case "message-received":
 				this.#emit(output);
 				if (output.duplicate && output.message.msg_type === "PRIME" && this.claims.isMissing(output.message))
 					this.#toBase(now, { type: "claim", claim: output.message });
@@ -260,7 +260,7 @@ export class Node {
 			this.links.hangUp(now, this.links.to(peer), "stale");
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
 			const forwarder = this.links.to(output.facts.forwarder);
-			if (forwarder !== undefined) this.#emit({ type: "merit", link: forwarder.opened.link, merit: { kind: "useful" } });
+			if (forwarder !== undefined) this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
 		}
 	}
 
@@ -335,7 +335,7 @@ export class Node {
 	// Start and reset
 
 	/** Restores a prime that was accepted before a restart. It is not verified or announced again. */
-	#remember({ exponent, finder, message, isTested }: RememberedNode["primes"][number]): void {
+	#remember({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
 		const announced = { msg_type: "PRIME", msg_id: 0, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent } as const;
 		this.base.handle(Number.NEGATIVE_INFINITY, { type: "verdict", claim: message ?? announced, verdict: isTested ? "prime" : "known" });
 	}

@@ -8,7 +8,7 @@ type AloneOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
 export type AloneInput =
 	/** Searches above this exponent. Tests of lower exponents are cancelled. */
-	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "rest" | "tested" | "test-failed" }>;
+	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
 type AloneOutput =
 	| { readonly type: "test"; readonly exponent: number }
@@ -47,7 +47,7 @@ export class Alone {
 	handle(input: AloneInput | SharedInput): AloneOutput[] {
 		this.#outputs = [];
 		if (input.type === "search" && "above" in input) this.#search(Math.max(input.above, this.#options.from - 1));
-		else if (input.type === "rest") this.#end();
+		else if (input.type === "stop-search") this.#end();
 		else if (input.type === "tested") this.#tested(input.exponent, saysPrime({ ...input.outcome, exponent: input.exponent }));
 		else if (input.type === "test-failed") this.#failed(input.exponent);
 		return this.#outputs;

@@ -1,47 +1,47 @@
-// The messages of the shared search: which journals (signed logs of results) a node has and wants, their pages, leases, and pieces of proof files. Each reader
-// copies the known fields of a JSON value, and returns undefined if the value is malformed. page.ts reads pages.
+// The messages of the shared search: which journals (signed logs of results) a node has and wants, their batches, leases, and pieces of proof files. Each reader
+// copies the known fields of a JSON value, and returns undefined if the value is malformed. batch.ts reads batches.
 import { LARGEST_EXPONENT } from "./exponents.ts";
 import {
-	HEADS,
-	LEASE_CELLS,
-	LEASES_IN_MESSAGE,
-	LONGEST_LEASE_SECONDS,
-	PAGES_WANTED,
+	MAX_HEADS_PER_MESSAGE,
+	MAX_BLOCKS_PER_LEASE,
+	MAX_LEASES_PER_MESSAGE,
+	MAX_LEASE_SECONDS,
+	MAX_BATCHES_PER_WANT,
 	PROOF_PIECE_BYTES,
-	WANTS_IN_MESSAGE,
+	MAX_WANTS_PER_MESSAGE,
 } from "./limits.ts";
-import { fieldsOf, isHash, isSignature, type Page } from "./page.ts";
+import { fieldsOf, isHash, isSignature, type Batch } from "./batch.ts";
 import { isCount, isKey, type WireRecord } from "./record.ts";
 
 export type SharedPayload =
-	/** Announces which cells nodes are working on, and until when. */
+	/** Announces which blocks nodes are working on, and until when. */
 	{ readonly msg_type: "LEASE"; readonly data: readonly SignedLease[] } | JournalsPayload;
 
 export type JournalsPayload =
-	/** Names the last page that the sender has of some journals. */
+	/** Names the last batch that the sender has of some journals. */
 	| { readonly msg_type: "HAVE"; readonly data: Have }
 	| { readonly msg_type: "WANT"; readonly data: readonly Want[] }
-	/** Answers a WANT with pages, or with the two pages that prove a fork. They are signed by the owners of the journals, not by the sender. */
-	| { readonly msg_type: "RESULT"; readonly data: readonly Page[] }
+	/** Answers a WANT with batches, or with the two batches that prove a fork. They are signed by the owners of the journals, not by the sender. */
+	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
 	/** Requests or contains a piece of a proof file. */
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
 /**
- * The version of these messages. In version 1 a LEASE contains one lease, a WANT one request and a RESULT one page, and a HAVE names no version. Version
+ * The version of these messages. In version 1 a LEASE contains one lease, a WANT one request and a RESULT one batch, and a HAVE names no version. Version
  * 2 has lists. A node reads both, and sends each peer the version that the peer uses.
  */
 export const SHARED_VERSION = 2;
 
 // HAVE and WANT
 
-/** The last page of a journal that the sender has. The first characters of the page's hash show whether two nodes have different versions of the page. */
+/** The last batch of a journal that the sender has. The first characters of the batch's hash show whether two nodes have different versions of the batch. */
 export type Head = readonly [key: string, seq: number, hash: string];
 
 export interface Have {
 	readonly heads: readonly Head[];
 	/** Keys for which the sender has the proof of a fork. */
 	readonly forks: readonly string[];
-	/** A checksum of the last pages of all keys that the sender trusts. Nodes with the same checksum have the same pages of these. */
+	/** A checksum of the last batches of all keys that the sender trusts. Nodes with the same checksum have the same batches of these. */
 	readonly sum?: number | undefined;
 	/** How many valid leases the sender knows. If it knows enough, it need not be sent any. */
 	readonly leases?: number | undefined;
@@ -49,8 +49,8 @@ export interface Have {
 	readonly version?: number | undefined;
 }
 
-/** Requests this many pages of a journal, beginning with number `from`; if `from` is 0, the two pages that prove a fork. */
-export type Want = readonly [key: string, from: number, pages: number];
+/** Requests this many batches of a journal, beginning with number `from`; if `from` is 0, the two batches that prove a fork. */
+export type Want = readonly [key: string, from: number, batches: number];
 
 export function headOf(key: string, seq: number, hash: string): Head {
 	return [key, seq, hash.slice(0, 6)];
@@ -61,8 +61,8 @@ export function readHave(value: unknown): Have | undefined {
 	const { heads, forks, sum, leases, version } = fieldsOf(value);
 	if (version !== undefined && !isCount(version)) return undefined;
 	if (version !== undefined && version > SHARED_VERSION) return { heads: [], forks: [], version };
-	if (!Array.isArray(heads) || heads.length > HEADS || !heads.every(isHead)) return undefined;
-	if (!Array.isArray(forks) || forks.length > HEADS || !forks.every(isKey)) return undefined;
+	if (!Array.isArray(heads) || heads.length > MAX_HEADS_PER_MESSAGE || !heads.every(isHead)) return undefined;
+	if (!Array.isArray(forks) || forks.length > MAX_HEADS_PER_MESSAGE || !forks.every(isKey)) return undefined;
 	if ((sum !== undefined && !isCount(sum)) || (leases !== undefined && !isCount(leases))) return undefined;
 	return { heads, forks, sum, leases, version };
 }
@@ -78,13 +78,13 @@ export function versionOf({ version, leases }: Have): number {
 export function readWants(value: unknown): Want[] | undefined {
 	const { key, from, pages } = fieldsOf(value);
 	const wants = Array.isArray(value) ? value : [[key, from, pages]];
-	return wants.length > 0 && wants.length <= WANTS_IN_MESSAGE && wants.every(isWant) ? wants : undefined;
+	return wants.length > 0 && wants.length <= MAX_WANTS_PER_MESSAGE && wants.every(isWant) ? wants : undefined;
 }
 
 function isWant(value: unknown): value is Want {
 	if (!Array.isArray(value) || value.length !== 3) return false;
-	const [key, from, pages] = value as readonly unknown[];
-	return isKey(key) && isCount(from) && isCount(pages) && pages >= 1 && pages <= PAGES_WANTED;
+	const [key, from, batches] = value as readonly unknown[];
+	return isKey(key) && isCount(from) && isCount(batches) && batches >= 1 && batches <= MAX_BATCHES_PER_WANT;
 }
 
 function isHead(value: unknown): value is Head {
@@ -96,7 +96,7 @@ function isHead(value: unknown): value is Head {
 // Leases
 
 /**
- * Announces that the owner of a key is working on these cells, so that others choose different ones. A lease is only advice. It expires by itself, and
+ * Announces that the owner of a key is working on these blocks, so that others choose different ones. A lease is only advice. It expires by itself, and
  * one with a higher number replaces all earlier leases of its key, so none has to be withdrawn.
  */
 export interface SignedLease {
@@ -104,7 +104,7 @@ export interface SignedLease {
 	readonly key: string;
 	/** Higher than the numbers of all earlier leases of this key. */
 	readonly number: number;
-	/** The first exponent of each cell, ascending. */
+	/** The first exponent of each block, ascending. */
 	readonly cells: readonly number[];
 	/** The duration of the lease, counted from when it is received. */
 	readonly seconds: number;
@@ -120,7 +120,7 @@ export function leaseText({ key, number, cells, seconds }: Omit<SignedLease, "si
 /** Reads the leases of a LEASE, which may be of any keys. A node of version 1 sends a single lease instead of a list. */
 export function readLeases(value: unknown): SignedLease[] | undefined {
 	if (!Array.isArray(value)) return readLeases([value]);
-	if (value.length < 1 || value.length > LEASES_IN_MESSAGE) return undefined;
+	if (value.length < 1 || value.length > MAX_LEASES_PER_MESSAGE) return undefined;
 	const leases = value.flatMap((lease) => readSignedLease(lease) ?? []);
 	return leases.length === value.length ? leases : undefined;
 }
@@ -128,17 +128,17 @@ export function readLeases(value: unknown): SignedLease[] | undefined {
 function readSignedLease(value: unknown): SignedLease | undefined {
 	const { key, number, cells, seconds, sig } = fieldsOf(value);
 	if (!isKey(key) || !isCount(number) || !isSignature(sig)) return undefined;
-	if (!isCount(seconds) || seconds > LONGEST_LEASE_SECONDS) return undefined;
-	if (!Array.isArray(cells) || cells.length > LEASE_CELLS || !cells.every(isCount)) return undefined;
+	if (!isCount(seconds) || seconds > MAX_LEASE_SECONDS) return undefined;
+	if (!Array.isArray(cells) || cells.length > MAX_BLOCKS_PER_LEASE || !cells.every(isCount)) return undefined;
 	// Limits the length of the numbers, so that a node can forward the lease together with many others on one line.
 	if ((cells.at(-1) ?? 0) > LARGEST_EXPONENT) return undefined;
-	if (cells.some((cell, index) => index > 0 && cell <= cells[index - 1]!)) return undefined;
+	if (cells.some((block, index) => index > 0 && block <= cells[index - 1]!)) return undefined;
 	return { key, number, cells, seconds, sig };
 }
 
 // Proofs of PRP tests
 
-/** A proof file, as a page describes it. */
+/** A proof file, as a batch describes it. */
 export interface Proof {
 	/** Checking the proof takes 2^-power of the time of the test. */
 	readonly power: number;
@@ -169,8 +169,8 @@ export function proofRecord({ exponent, power, bytes, hash }: NamedProof): WireR
 	return [exponent, "P", power, bytes, hash];
 }
 
-/** The proofs that a page describes, without those of an impossible size or power. */
-export function proofsOf({ records }: Page): NamedProof[] {
+/** The proofs that a batch describes, without those of an impossible size or power. */
+export function proofsOf({ records }: Batch): NamedProof[] {
 	return records.flatMap(([exponent, kind, power, bytes, hash]) => {
 		if (kind !== "P" || !isCount(power) || power < 1 || power > LARGEST_POWER || !isCount(bytes) || !isHash(hash)) return [];
 		const residues = (power + 1) * Math.ceil(exponent / 8);

@@ -1,6 +1,6 @@
 // The records of a journal, the signed log of a node's results. Most are a result for one exponent: a factor, or the residue of a test. On the wire and on
 // disk a record is a short array.
-// Reading never throws. A record of an unknown kind stays in its page and is otherwise ignored, so that later versions can add kinds.
+// Reading never throws. A record of an unknown kind stays in its batch and is otherwise ignored, so that later versions can add kinds.
 import { LARGEST_EXPONENT } from "./exponents.ts";
 
 export type ResultRecord = FactorRecord | ResidueRecord;
@@ -154,7 +154,7 @@ function isResidue(value: unknown): boolean {
 // Imported factors, many in one record: [first exponent, "K", last exponent, "0 17 3 1024 ..."]. The text has two numbers for each factor 2kp + 1: half
 // the difference between p and the previous exponent, and k. This takes a fifth of the space of separate records.
 
-/** The most characters of one list, before its last factor is added. It then fits into a page of 32 KiB. */
+/** The most characters of one list, before its last factor is added. It then fits into a batch of 32 KiB. */
 const LIST_LENGTH = 30 * 1_024;
 
 /** Packs the factors into as few records as possible. The exponents must be ascending, each once. */

@@ -104,10 +104,10 @@ export class SimulatedNode implements Host {
 					}
 				},
 				dial: ({ address }) => connections.dial(this, address),
-				"hang-up": ({ link, reason }) => connections.hangUp(link, reason),
+				"close-link": ({ link, reason }) => connections.hangUp(link, reason),
 				"await-drain": ignore,
 				trust: ignore,
-				merit: ignore,
+				credit: ignore,
 				ban: ignore,
 			},
 			engine: {
@@ -120,7 +120,7 @@ export class SimulatedNode implements Host {
 			},
 			observer: {
 				performed: (output) => {
-					if (output.type !== "heard") return;
+					if (output.type !== "message-received") return;
 					const { message, duplicate } = output;
 					onPassed({ node: port, peer: message.msg_forwarder, message, received: duplicate ? "duplicate" : "new" });
 				},
@@ -130,7 +130,7 @@ export class SimulatedNode implements Host {
 	}
 
 	start(): void {
-		this.feed({ type: "start", remembered: { node: { primes: [], peers: [] }, search: null } });
+		this.feed({ type: "start", restored: { node: { primes: [], peers: [] }, search: null } });
 	}
 
 	/** Ends the node as a crash would: its links close, and its port refuses new ones. */

@@ -1,4 +1,4 @@
-// The thread that owns the database. It performs requests in the order in which they arrive, and writes all batches that are waiting in one
+// The thread that owns the database. It performs requests in the order in which they arrive, and writes all changes that are waiting in one
 // transaction (group commit), so that they share one fsync.
 import { statSync } from "node:fs";
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
@@ -70,7 +70,7 @@ function answerRequests(port: MessagePort, { folder, store, done, refuse }: Answ
 			store.write(orders);
 			for (const _ of orders) done(null);
 		} catch (error) {
-			// If one batch leaves a gap, only that one is refused.
+			// If one change leaves a gap, only that one is refused.
 			if (error instanceof LedgerError && error.code === "gap" && orders.length > 1) for (const order of orders) write([order]);
 			else for (const _ of orders) refuse(error);
 		}
@@ -78,10 +78,10 @@ function answerRequests(port: MessagePort, { folder, store, done, refuse }: Answ
 	};
 	const answer = (request: Exclude<Request, { readonly type: "keep" }>): void => {
 		try {
-			if (request.type === "pages") done(store.pages(request.wants));
+			if (request.type === "pages") done(store.batches(request.wants));
 			else if (request.type === "records") {
 				const part = store.records(request.after);
-				done(part, [part.batch.rows.buffer as ArrayBuffer]);
+				done(part, [part.chunk.rows.buffer as ArrayBuffer]);
 			} else {
 				// If this write cannot be made durable, the operating system still writes it later.
 				makeDurable();

@@ -10,7 +10,7 @@ import { hashText } from "./signatures.ts";
 import { openSqlite, query, rowByRow, toLedgerError } from "./sqlite.ts";
 import { salvage } from "./salvage.ts";
 import { hasOwnTables, LOST_LEDGER, migrate, type Row, SCHEMA_VERSION, valuesIn, versionOf } from "./schema.ts";
-import { isPageOf, Store } from "./store.ts";
+import { isBatchOf, Store } from "./store.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 
 /** The name of a database that was moved aside ends with this and the time. */
@@ -18,7 +18,7 @@ const ASIDE = ".damaged-";
 
 /** How long to wait for another writer, which can only be a user with SQLite's own tools. */
 const BUSY_MS = 5_000;
-/** Larger files are not checked at the start, as that reads the whole file at about 1 GB a second. Their pages are checked when they are read. */
+/** Larger files are not checked at the start, as that reads the whole file at about 1 GB a second. Their batches are checked when they are read. */
 const CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */
 const LOG_BYTES = 16 * 1_048_576;
@@ -45,8 +45,8 @@ export function openDatabase(folder: string): OpenedDatabase {
 	} catch (error) {
 		const refusal = toLedgerError(error, path);
 		if (refusal.code !== "damaged") throw refusal;
-		const { aside, pages } = replaceDamaged(path);
-		const kept = pages === 0 ? "" : ` with the ${pages} pages that could be read`;
+		const { aside, batches } = replaceDamaged(path);
+		const kept = batches === 0 ? "" : ` with the ${batches} pages that could be read`;
 		return { ...openForWriting(path), report: `${refusal.message}; it was moved to ${aside}, and a new one begun${kept}` };
 	}
 }
@@ -109,20 +109,20 @@ function openForWriting(path: string): OpenedDatabase {
 }
 
 /** Completes the new database before it replaces the damaged one. Throws LedgerError if the disk has no room for it. */
-function replaceDamaged(path: string): { readonly aside: string; readonly pages: number } {
+function replaceDamaged(path: string): { readonly aside: string; readonly batches: number } {
 	const fresh = freshOf(path);
 	for (const suffix of ["-wal", "-shm", ""]) rmSync(fresh + suffix, { force: true });
 	try {
 		using database = openForWriting(fresh).database;
 		const store = new Store(database);
-		const { pages, isWhole } = salvage(path, (part) => store.write([part]));
+		const { batches, isWhole } = salvage(path, (part) => store.write([part]));
 		// Nothing was lost that peers might have. An empty text means that they need not be asked.
 		if (isWhole) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${LOST_LEDGER}', '')`);
 		store.makeDurable();
 		store.close();
 		const aside = moveAside(path);
 		renameSync(fresh, path);
-		return { aside, pages };
+		return { aside, batches };
 	} catch (error) {
 		throw toLedgerError(error, fresh);
 	}
@@ -150,8 +150,8 @@ function markOf(path: string): string {
 }
 
 /**
- * Reads everything but the pages. Throws LedgerError if a value is damaged, since the next write would replace it, or if the last page of a journal is: the
- * next page will contain its hash, so a wrong one would make the journal invalid forever.
+ * Reads everything but the batches. Throws LedgerError if a value is damaged, since the next write would replace it, or if the last batch of a journal is: the
+ * next batch will contain its hash, so a wrong one would make the journal invalid forever.
  */
 function recall(database: DatabaseSync): Remembered {
 	// In the order of their ids: records refer to journals by their index in this list.
@@ -159,7 +159,7 @@ function recall(database: DatabaseSync): Remembered {
 		LEFT JOIN pages p ON p.journal = j.id AND p.seq = j.seq WHERE j.seq > 0 ORDER BY j.id`;
 	const journals: Remembered["journals"][number][] = [];
 	for (const [key, seq, hash, bytes, text] of rowByRow<[string, number, string, number, string | null]>(database, heads)) {
-		if (text === null || hashText(text) !== hash || !isPageOf(text, key, seq))
+		if (text === null || hashText(text) !== hash || !isBatchOf(text, key, seq))
 			throw new LedgerError("damaged", `the ledger is damaged: the end of ${key} is lost`);
 		journals.push({ key, seq, hash, bytes });
 	}

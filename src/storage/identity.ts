@@ -32,7 +32,7 @@ interface IdentityOptions {
 	readonly onReport: (line: string) => void;
 }
 
-/** forked: it signed two different pages with the same number. given-up: the ledger was lost, and no peer knows where the key's journal ends. */
+/** forked: it signed two different batches with the same number. given-up: the ledger was lost, and no peer knows where the key's journal ends. */
 export type Retired = "forked" | "given-up";
 
 const WHY_RETIRED: Readonly<Record<Retired, (publicKey: string) => string>> = {

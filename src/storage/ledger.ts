@@ -1,8 +1,8 @@
 // The types of the ledger, as the node's database is called: what is written, what a node finds again at its next start, and the errors.
-import type { Kept, Remembered as RememberedSearch, RememberedLease } from "../search/shared/events.ts";
+import type { SearchChange, RestoredSearch as RememberedSearch, StoredLease } from "../search/shared/events.ts";
 
-/** One change of the database. Fields that are left out change nothing. Pages that exist already change nothing, nor does a second proof of a fork. */
-export interface Batch extends Kept {
+/** One change of the database. Fields that are left out change nothing. Batches that exist already change nothing, nor does a second proof of a fork. */
+export interface Change extends SearchChange {
 	/** A later prime with the same exponent replaces an earlier one. */
 	readonly primes?: readonly StoredPrime[];
 	/** Addresses at which nodes have answered, with their ids. Replaces the whole list. */
@@ -12,12 +12,12 @@ export interface Batch extends Kept {
 /** What the database contained when it was opened. */
 export interface Remembered extends Pick<RememberedSearch, "journals" | "forks" | "unwritten"> {
 	/** The node's own lease as it was last stored; null if there is none. */
-	readonly lease: RememberedLease | null;
+	readonly lease: StoredLease | null;
 	readonly primes: readonly StoredPrime[];
 	readonly peers: readonly KnownPeer[];
-	readonly standing: NonNullable<Kept["standing"]>;
+	readonly standing: NonNullable<SearchChange["standing"]>;
 	/**
-	 * The node's public key, if an earlier ledger was lost: peers may have pages of the node's own journal that are missing here. Empty if nothing was
+	 * The node's public key, if an earlier ledger was lost: peers may have batches of the node's own journal that are missing here. Empty if nothing was
 	 * lost, or the peers were asked since.
 	 */
 	readonly lostKey: string;
@@ -41,7 +41,7 @@ interface KnownPeer {
 }
 
 /**
- * in-use: another process holds the lock of the data folder. gap: an earlier page of the journal is missing and must be stored first; only this batch is
+ * in-use: another process holds the lock of the data folder. gap: an earlier batch of the journal is missing and must be stored first; only this change is
  * refused. damaged: the next opening moves the database aside. newer: a later version of the program made it. unusable: any other reason.
  */
 export type LedgerErrorCode = "in-use" | "gap" | "damaged" | "newer" | "unusable";

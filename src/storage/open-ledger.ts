@@ -6,13 +6,13 @@ import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { PackedRecords } from "../search/knowledge/table.ts";
-import type { PagesRead } from "../search/shared/events.ts";
+import type { BatchesRead } from "../search/shared/events.ts";
 import type { Want } from "../search/payloads.ts";
 import { hasRoomForThread } from "../platform/thread-limit.ts";
 import { type FolderLock, lockFolder } from "./data-folder.ts";
-import { type Batch, LedgerError, type Remembered } from "./ledger.ts";
+import { type Change, LedgerError, type Remembered } from "./ledger.ts";
 import type { Reply, Request } from "./database-thread.ts";
-import { type PageTexts, type RecordsPart, toPage, toRow } from "./store.ts";
+import { type BatchTexts, type RecordsPart, toBatch, toRow } from "./store.ts";
 
 const THREAD = new URL(`./database-thread${extname(import.meta.url)}`, import.meta.url);
 
@@ -78,31 +78,31 @@ export class Ledger {
 	}
 
 	/**
-	 * Writes a batch completely or not at all, in the order of the calls. Resolves when the batch survives a power cut; with durable: false when it
-	 * survives the end of the process, and a power cut about a second later. Rejects with LedgerError if nothing was written; a later batch may succeed.
+	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change survives a power cut; with durable: false when it
+	 * survives the end of the process, and a power cut about a second later. Rejects with LedgerError if nothing was written; a later change may succeed.
 	 */
-	async keep(batch: Batch, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
-		await this.#ask({ type: "keep", order: { ...batch, durable, pages: (batch.pages ?? []).map(toRow) } });
+	async keep(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
+		await this.#ask({ type: "keep", order: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
 	}
 
-	/** Reads the wanted pages, journal by journal, until a RESULT message is full. */
-	async pages(wants: readonly Want[]): Promise<PagesRead> {
-		const { texts, ...read } = (await this.#ask({ type: "pages", wants })) as PageTexts;
-		return { ...read, pages: texts.map(toPage) };
+	/** Reads the wanted batches, journal by journal, until a RESULT message is full. */
+	async batches(wants: readonly Want[]): Promise<BatchesRead> {
+		const { texts, ...read } = (await this.#ask({ type: "pages", wants })) as BatchTexts;
+		return { ...read, batches: texts.map(toBatch) };
 	}
 
 	/**
-	 * Passes on the records of all pages that existed at the opening, in the order in which the pages arrived, in batches of some thousand. Their keys
+	 * Passes on the records of all batches that existed at the opening, in the order in which the batches arrived, in chunks of some thousand. Their keys
 	 * are indexes into remembered.journals. Unknown kinds of records are left out. Call it once, before any journal is dropped.
 	 */
-	async records(onBatch: (batch: PackedRecords) => void): Promise<void> {
-		// The thread prepares one batch ahead. setImmediate() lets other events have their turn: Node would handle closely following messages of a
+	async records(onChunk: (chunk: PackedRecords) => void): Promise<void> {
+		// The thread prepares one chunk ahead. setImmediate() lets other events have their turn: Node would handle closely following messages of a
 		// thread without a break.
 		for (let after: number | null = 0, asked = this.#askRecords(0); after !== null;) {
 			const part: RecordsPart = await asked;
 			({ after } = part);
 			if (after !== null) asked = this.#askRecords(after);
-			if (part.batch.rows.length > 0 || part.batch.finders.length > 0) onBatch(part.batch);
+			if (part.chunk.rows.length > 0 || part.chunk.finders.length > 0) onChunk(part.chunk);
 			await setImmediate();
 		}
 	}
@@ -128,7 +128,7 @@ export class Ledger {
 
 	#askRecords(after: number): Promise<RecordsPart> {
 		const asked = this.#ask({ type: "records", after }) as Promise<RecordsPart>;
-		// If onBatch() throws, nobody handles a rejection.
+		// If onChunk() throws, nobody handles a rejection.
 		asked.catch(() => undefined);
 		return asked;
 	}

@@ -1,21 +1,21 @@
 // Reads a ledger for a command. It needs no lock, so it works while a daemon writes, and it changes nothing.
 import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
-import type { Page } from "../search/page.ts";
+import type { Batch } from "../search/batch.ts";
 import { databasePath, openForReading } from "./database.ts";
 import { LedgerError, type Remembered } from "./ledger.ts";
 import { valuesIn } from "./schema.ts";
 import { query, toLedgerError } from "./sqlite.ts";
-import { expectUnchanged, toPage } from "./store.ts";
+import { expectUnchanged, toBatch } from "./store.ts";
 
-/** Pages are read in parts of this size. Between two parts the daemon can truncate its write-ahead log. */
-const PART_PAGES = 64;
+/** Batches are read in parts of this size. Between two parts the daemon can truncate its write-ahead log. */
+const PART_BATCHES = 64;
 
-export interface PageRange {
-	/** Only pages that may contain exponents in this range. */
+export interface BatchRange {
+	/** Only batches that may contain exponents in this range. */
 	readonly from?: number;
 	readonly to?: number;
-	/** Only pages of this key. */
+	/** Only batches of this key. */
 	readonly key?: string;
 }
 
@@ -32,15 +32,15 @@ export class LedgerReader {
 		this.#database = openForReading(this.#path);
 	}
 
-	/** The pages in the order in which they were written, including those written meanwhile. Throws LedgerError. */
-	*pages({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: PageRange = {}): Generator<Page> {
+	/** The batches in the order in which they were written, including those written meanwhile. Throws LedgerError. */
+	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
-			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${PART_PAGES}`;
+			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${PART_BATCHES}`;
 		for (let after: number | undefined = 0; after !== undefined;) {
 			const part: PartRow[] = this.#all(sql, after, from, to, key ?? null);
 			for (const [, owner, seq, sum, sig, text] of part) {
 				expectUnchanged({ key: owner, seq, sum, sig, text });
-				yield toPage({ text, sig });
+				yield toBatch({ text, sig });
 			}
 			after = part.at(-1)?.[0];
 		}

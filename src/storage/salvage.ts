@@ -1,43 +1,43 @@
-// Recovers what is intact in a damaged database: the pages (signed batches) of each journal up to the first one that is missing, and every other row
+// Recovers what is intact in a damaged database: the signed batches of each journal up to the first one that is missing, and every other row
 // that SQLite can still read. Never changes the damaged database.
 import type { DatabaseSync } from "node:sqlite";
-import type { Page } from "../search/page.ts";
+import type { Batch } from "../search/batch.ts";
 import { hashText } from "./signatures.ts";
 import { isFromSqlite, openSqlite, query, rowByRow } from "./sqlite.ts";
 import { type Row, valuesIn } from "./schema.ts";
-import { sumOf, toPage, toRow, type WriteOrder } from "./store.ts";
+import { sumOf, toBatch, toRow, type WriteOrder } from "./store.ts";
 
-const PAGE_COLUMNS_BEFORE = ["id", "journal", "seq", "low", "high"].length;
-type Head = Pick<Page, "seq"> & { readonly hash: string };
-const NO_PAGE: Head = { seq: 0, hash: "" };
+const BATCH_COLUMNS_BEFORE = ["id", "journal", "seq", "low", "high"].length;
+type Head = Pick<Batch, "seq"> & { readonly hash: string };
+const NO_BATCH: Head = { seq: 0, hash: "" };
 
 /**
- * Passes what it finds to write() in parts, in the order in which they must be written. Returns the number of pages, and whether no journal was cut off:
+ * Passes what it finds to write() in parts, in the order in which they must be written. Returns the number of batches, and whether no journal was cut off:
  * then no peer has to be asked for the rest, unless an earlier database was lost, too.
  */
 export function salvage(path: string, write: (part: WriteOrder) => void) {
 	using database = openSqlite(path, { readOnly: true, defensive: false });
 	const heads = new Map<string, Head>();
-	let pages = 0;
-	for (const row of pageRows(database)) {
-		const [sum, sig, text] = row.slice(PAGE_COLUMNS_BEFORE).map(String) as [string, string, string];
+	let batches = 0;
+	for (const row of batchRows(database)) {
+		const [sum, sig, text] = row.slice(BATCH_COLUMNS_BEFORE).map(String) as [string, string, string];
 		if (sumOf({ text, sig }) !== sum) continue;
-		const page = toPage({ text, sig });
-		const { seq, hash } = heads.get(page.key) ?? NO_PAGE;
-		if (page.seq !== seq + 1 || page.prev !== hash) continue;
-		const head = { seq: page.seq, hash: hashText(text) };
-		heads.set(page.key, head);
-		write({ durable: false, pages: [toRow({ page, hash: head.hash })] });
-		pages++;
+		const batch = toBatch({ text, sig });
+		const { seq, hash } = heads.get(batch.key) ?? NO_BATCH;
+		if (batch.seq !== seq + 1 || batch.prev !== hash) continue;
+		const head = { seq: batch.seq, hash: hashText(text) };
+		heads.set(batch.key, head);
+		write({ durable: false, batches: [toRow({ batch, hash: head.hash })] });
+		batches++;
 	}
 	const { lease, lostKey, ...others } = valuesIn((table) => rowsOf(database, table).rows);
-	write({ ...others, ...(lease !== null && { lease }), durable: false, pages: [] });
+	write({ ...others, ...(lease !== null && { lease }), durable: false, batches: [] });
 	const journals = rowsOf(database, "journals");
 	const isWhole = ([, key, seq, hash]: Row): boolean => {
-		const head = heads.get(String(key)) ?? NO_PAGE;
+		const head = heads.get(String(key)) ?? NO_BATCH;
 		return head.seq === seq && head.hash === hash;
 	};
-	return { pages, isWhole: lostKey === "" && journals.isAll && rowsOf(database, "notes").isAll && journals.rows.every(isWhole) };
+	return { batches, isWhole: lostKey === "" && journals.isAll && rowsOf(database, "notes").isAll && journals.rows.every(isWhole) };
 }
 
 /** Returns undefined if SQLite reports damage. */
@@ -50,8 +50,8 @@ function unlessDamaged<Result>(read: () => Result): Result | undefined {
 	}
 }
 
-/** The readable rows of the table of pages, in the order in which they were written. */
-function* pageRows(database: DatabaseSync): Generator<Row> {
+/** The readable rows of the table "pages", in the order in which they were written. */
+function* batchRows(database: DatabaseSync): Generator<Row> {
 	// With a writable schema SQLite also reads a truncated file, as far as it goes.
 	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
 	const next = "SELECT * FROM pages WHERE id >= ? ORDER BY id LIMIT 1";

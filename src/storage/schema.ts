@@ -1,16 +1,16 @@
-// The tables of the ledger: their migrations, and everything that is read from them at the start except the pages. A journal is the signed append-only log of
-// one key, and a page is one signed batch of its records.
+// The tables of the ledger: their migrations, and everything that is read from them at the start except the batches. A journal is the signed append-only log of
+// one key, and a batch (a row of the table "pages") is a signed group of its records.
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import type { WireRecord } from "../search/record.ts";
-import type { Fork, RememberedLease } from "../search/shared/events.ts";
+import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { Remembered, StoredPrime } from "./ledger.ts";
 import { query } from "./sqlite.ts";
 
 /**
  * Schema migrations: step n turns the tables of version n - 1 into those of version n. Released steps never change.
- * pages.text is the exact text that was signed (textOf in search/page.ts), and sum a checksum of text and sig. low and high are its lowest and highest
- * exponent. journals.seq and hash belong to the journal's last page; bytes is the size of its pages and its fork.
+ * pages.text is the exact text that was signed (textOf in search/batch.ts), and sum a checksum of text and sig. low and high are its lowest and highest
+ * exponent. journals.seq and hash belong to the journal's last batch; bytes is the size of its batches and its fork.
  */
 const STEPS = [
 	`CREATE TABLE journals (
@@ -74,7 +74,7 @@ export function hasOwnTables(database: DatabaseSync): boolean {
 /** The values of a row in the order of its columns, so that a damaged column name does not lose the data below it. */
 export type Row = readonly SQLOutputValue[];
 
-/** Reads everything that is stored besides the pages. Values that are damaged are left out, and onDamaged() is called with the name of their table. */
+/** Reads everything that is stored besides the batches. Values that are damaged are left out, and onDamaged() is called with the name of their table. */
 export function valuesIn(
 	rowsOf: (table: string) => readonly Row[],
 	onDamaged: (table: string) => void = () => {},
@@ -95,15 +95,15 @@ export function valuesIn(
 		unwritten: (parsed("notes", notes.get(UNWRITTEN)) ?? []) as readonly WireRecord[],
 		lostKey: notes.get(LOST_LEDGER) ?? "",
 		givenUpKey: notes.get(GIVEN_UP_KEY) ?? "",
-		lease: (parsed("leases", rowsOf("leases")[0]?.[1]) ?? null) as RememberedLease | null,
+		lease: (parsed("leases", rowsOf("leases")[0]?.[1]) ?? null) as StoredLease | null,
 		primes: rowsOf("primes").flatMap(([exponent, finder, text]) => {
 			const { message = null, isTested = false } = (parsed("primes", text) ?? {}) as Partial<StoredPrime>;
 			return typeof exponent === "number" && typeof finder === "number" ? { exponent, finder, message, isTested } : [];
 		}),
 		peers: rowsOf("peers").flatMap(([address, id]) => (typeof address === "string" && typeof id === "number" ? { address, id } : [])),
 		forks: rowsOf("forks").flatMap(([, text]) => {
-			const pages = parsed("forks", text) as Fork["pages"] | undefined;
-			return pages === undefined ? [] : { key: pages[0].key, pages };
+			const batches = parsed("forks", text) as Fork["batches"] | undefined;
+			return batches === undefined ? [] : { key: batches[0].key, batches };
 		}),
 	};
 }

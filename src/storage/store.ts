@@ -1,22 +1,22 @@
 // Reads and writes the tables of the ledger (schema.ts). It is synchronous: usually it runs in a thread of its own (database-thread.ts).
 import type { DatabaseSync } from "node:sqlite";
 import type { PackedRecords } from "../search/knowledge/table.ts";
-import { PAGES_IN_MESSAGE, RESULT_BYTES } from "../search/limits.ts";
-import { type HashedPage, type Page, PAGE_BYTES, recordsOf, textOf } from "../search/page.ts";
+import { MAX_BATCHES_PER_MESSAGE, FULL_RESULT_BYTES } from "../search/limits.ts";
+import { type HashedBatch, type Batch, MAX_BATCH_BYTES, recordsOf, batchText } from "../search/batch.ts";
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packed, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
 import { hashText } from "./signatures.ts";
-import { type Batch, LedgerError } from "./ledger.ts";
+import { type Change, LedgerError } from "./ledger.ts";
 import { GIVEN_UP_KEY, LOST_LEDGER, SCHEMA_VERSION, STANDING, UNWRITTEN } from "./schema.ts";
 import { query, rowByRow } from "./sqlite.ts";
 
-/** A batch on its way to the thread, in which pages are texts. */
-export interface WriteOrder extends Omit<Batch, "pages"> {
+/** A change on its way to the thread, in which batches are texts. */
+export interface WriteOrder extends Omit<Change, "batches"> {
 	readonly durable: boolean;
-	readonly pages: readonly PageRow[];
+	readonly batches: readonly BatchRow[];
 }
 
-interface PageRow {
+interface BatchRow {
 	readonly key: string;
 	readonly seq: number;
 	/** The lowest and the highest exponent of its records. */
@@ -27,57 +27,57 @@ interface PageRow {
 	readonly text: string;
 }
 
-export function toRow({ page, hash }: HashedPage): PageRow {
+export function toRow({ batch, hash }: HashedBatch): BatchRow {
 	let low = Number.MAX_SAFE_INTEGER;
 	let high = 0;
-	for (const record of page.records) {
+	for (const record of batch.records) {
 		low = Math.min(low, record[0]);
 		high = Math.max(high, lastExponentOf(record));
 	}
-	return { key: page.key, seq: page.seq, low, high, hash, sig: page.sig, text: textOf(page) };
+	return { key: batch.key, seq: batch.seq, low, high, hash, sig: batch.sig, text: batchText(batch) };
 }
 
-/** The JSON array that textOf() makes of a page: this text is signed. */
-type PageText = readonly [title: string, key: string, seq: number, prev: string, time: number, records: readonly WireRecord[]];
+/** The JSON array that textOf() makes of a batch: this text is signed. */
+type BatchText = readonly [title: string, key: string, seq: number, prev: string, time: number, records: readonly WireRecord[]];
 
-export function toPage({ text, sig }: Pick<PageRow, "text" | "sig">): Page {
-	const [, key, seq, prev, time, records] = JSON.parse(text) as PageText;
+export function toBatch({ text, sig }: Pick<BatchRow, "text" | "sig">): Batch {
+	const [, key, seq, prev, time, records] = JSON.parse(text) as BatchText;
 	return { key, seq, prev, time, records, sig };
 }
 
-export function sumOf({ text, sig }: Pick<PageRow, "text" | "sig">): string {
+export function sumOf({ text, sig }: Pick<BatchRow, "text" | "sig">): string {
 	return hashText(text + sig);
 }
 
-/** The text of a page begins with its key and number. */
-export function isPageOf(text: string, key: string, seq: number): boolean {
+/** The text of a batch begins with its key and number. */
+export function isBatchOf(text: string, key: string, seq: number): boolean {
 	return text.startsWith(`["gimps-node page","${key}",${seq},`);
 }
 
 /** Throws LedgerError if the text or signature differs from what was written: SQLite does not notice a flipped bit in a text. */
-export function expectUnchanged(page: Pick<PageRow, "key" | "seq" | "sig" | "text"> & { readonly sum: string }): void {
-	if (sumOf(page) === page.sum && isPageOf(page.text, page.key, page.seq)) return;
-	throw new LedgerError("damaged", `the ledger is damaged: page ${page.seq} of ${page.key} is not what was kept`);
+export function expectUnchanged(batch: Pick<BatchRow, "key" | "seq" | "sig" | "text"> & { readonly sum: string }): void {
+	if (sumOf(batch) === batch.sum && isBatchOf(batch.text, batch.key, batch.seq)) return;
+	throw new LedgerError("damaged", `the ledger is damaged: page ${batch.seq} of ${batch.key} is not what was kept`);
 }
 
-/** The texts of wanted pages; the other fields are those of PagesRead in search/shared/events.ts. */
-export interface PageTexts {
-	readonly texts: readonly Pick<PageRow, "text" | "sig">[];
+/** The texts of wanted batches; the other fields are those of BatchesRead in search/shared/events.ts. */
+export interface BatchTexts {
+	readonly texts: readonly Pick<BatchRow, "text" | "sig">[];
 	readonly bytes: number;
-	readonly left: readonly Want[];
+	readonly remaining: readonly Want[];
 }
 
-/** One batch of the records of all pages. */
+/** One chunk of the records of all batches. */
 export interface RecordsPart {
-	readonly batch: PackedRecords;
+	readonly chunk: PackedRecords;
 	/** The argument for the next call; null at the end. */
 	readonly after: number | null;
 }
 
-/** Records are sent in batches of 4,096, which keep their reader busy for about a millisecond. */
-const BATCH_NUMBERS = 4_096 * PACKED_NUMBERS;
-/** The last page of a batch may exceed that: a record takes at least four bytes of a page. */
-const PAGE_NUMBERS = (PAGE_BYTES / 4) * PACKED_NUMBERS;
+/** Records are sent in chunks of 4,096, which keep their reader busy for about a millisecond. */
+const CHUNK_NUMBERS = 4_096 * PACKED_NUMBERS;
+/** The last batch of a chunk may exceed that: a record takes at least four bytes of a batch. */
+const BATCH_NUMBERS = (MAX_BATCH_BYTES / 4) * PACKED_NUMBERS;
 
 type RecordRow = [id: number, journal: number, seq: number, sum: string, sig: string, text: string];
 
@@ -85,7 +85,7 @@ export class Store {
 	readonly #database: DatabaseSync;
 	/** The journals that existed when the database was opened, by id. place: their index in Remembered.journals. */
 	readonly #places = new Map<number, { readonly key: string; readonly place: number }>();
-	/** The id of the last page that existed when the database was opened. */
+	/** The id of the last batch that existed when the database was opened. */
 	readonly #lastId: number;
 	/** Whether a power cut could still undo the last write. */
 	isVolatile = false;
@@ -117,48 +117,48 @@ export class Store {
 		this.isVolatile = false;
 	}
 
-	/** Reads the wanted pages, journal by journal, until a RESULT message is full. */
-	pages(wants: readonly Want[]): PageTexts {
-		const texts: PageTexts["texts"][number][] = [];
+	/** Reads the wanted batches, journal by journal, until a RESULT message is full. */
+	batches(wants: readonly Want[]): BatchTexts {
+		const texts: BatchTexts["texts"][number][] = [];
 		let bytes = 0;
 		for (const [at, [key, from, count]] of wants.entries()) {
 			const [id = 0, last = 0] = this.#journal(key) ?? [];
 			for (let seq = from; seq < from + count && seq <= last; seq++) {
-				if (bytes >= RESULT_BYTES || texts.length >= PAGES_IN_MESSAGE)
-					return { texts, bytes, left: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
-				const [page] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
-				if (page === undefined) throw new LedgerError("damaged", `the ledger is damaged: page ${seq} of ${key} is missing`);
-				const [sum, sig, text] = page;
+				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE)
+					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
+				const [batch] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
+				if (batch === undefined) throw new LedgerError("damaged", `the ledger is damaged: page ${seq} of ${key} is missing`);
+				const [sum, sig, text] = batch;
 				expectUnchanged({ key, seq, sum, sig, text });
 				texts.push({ text, sig });
 				bytes += Buffer.byteLength(text);
 			}
 		}
-		return { texts, bytes, left: [] };
+		return { texts, bytes, remaining: [] };
 	}
 
-	/** The next batch of records, from the pages after this id. */
+	/** The next chunk of records, from the batches after this id. */
 	records(after: number): RecordsPart {
-		const rows = new Uint32Array(BATCH_NUMBERS + PAGE_NUMBERS);
+		const rows = new Uint32Array(CHUNK_NUMBERS + BATCH_NUMBERS);
 		let length = 0;
 		const finders: PackedRecords["finders"][number][] = [];
-		const batch = (): PackedRecords => ({ rows: rows.slice(0, length), finders });
-		const pages = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
-		for (const [id, journal, seq, sum, sig, text] of rowByRow<RecordRow>(this.#database, pages, after, this.#lastId)) {
+		const chunk = (): PackedRecords => ({ rows: rows.slice(0, length), finders });
+		const batches = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
+		for (const [id, journal, seq, sum, sig, text] of rowByRow<RecordRow>(this.#database, batches, after, this.#lastId)) {
 			const known = this.#places.get(journal);
 			// This journal was created after the opening, with the id of a deleted one.
 			if (known === undefined) continue;
 			expectUnchanged({ key: known.key, seq, sum, sig, text });
-			const { records } = toPage({ text, sig });
+			const { records } = toBatch({ text, sig });
 			for (const found of records.flatMap((wire) => findersIn(wire) ?? [])) finders.push({ ...found, key: known.place });
 			for (const record of recordsOf({ records })) {
 				const { kind, high, low, shift } = packed(record);
 				rows.set([known.place, record.exponent, kind, high, low, shift], length);
 				length += PACKED_NUMBERS;
 			}
-			if (length >= BATCH_NUMBERS) return { batch: batch(), after: id };
+			if (length >= CHUNK_NUMBERS) return { chunk: chunk(), after: id };
 		}
-		return { batch: batch(), after: null };
+		return { chunk: chunk(), after: null };
 	}
 
 	close(): void {
@@ -166,10 +166,10 @@ export class Store {
 	}
 
 	#apply(order: WriteOrder): void {
-		const { dropKeys = [], pages, forks = [], lease, primes = [], peers, standing, unwritten, isJournalWhole, givenUpKey } = order;
+		const { dropKeys = [], batches, forks = [], lease, primes = [], peers, standing, unwritten, isJournalRecovered, givenUpKey } = order;
 		for (const key of dropKeys) this.#drop(key);
-		for (const page of pages) this.#keepPage(page);
-		for (const fork of forks) this.#keepFork(fork.key, JSON.stringify(fork.pages));
+		for (const batch of batches) this.#keepBatch(batch);
+		for (const fork of forks) this.#keepFork(fork.key, JSON.stringify(fork.batches));
 		if (lease !== undefined) this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(lease));
 		const addPrime = "INSERT OR REPLACE INTO primes (exponent, finder, message) VALUES (?, ?, ?)";
 		for (const { exponent, finder, message, isTested } of primes)
@@ -179,7 +179,7 @@ export class Store {
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
 		if (standing !== undefined) this.#note(STANDING, JSON.stringify(standing));
 		if (unwritten !== undefined) this.#note(UNWRITTEN, JSON.stringify(unwritten));
-		if (isJournalWhole === true) for (const name of [LOST_LEDGER, GIVEN_UP_KEY]) this.#note(name, "");
+		if (isJournalRecovered === true) for (const name of [LOST_LEDGER, GIVEN_UP_KEY]) this.#note(name, "");
 		if (givenUpKey !== undefined) this.#note(GIVEN_UP_KEY, givenUpKey);
 	}
 
@@ -187,7 +187,7 @@ export class Store {
 		this.#query("INSERT OR REPLACE INTO notes (name, text) VALUES (?, ?)", name, text);
 	}
 
-	#keepPage({ key, seq, low, high, hash, sig, text }: PageRow): void {
+	#keepBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
 		const [id, last] = this.#journal(key) ?? this.#addJournal(key);
 		if (seq <= last) return;
 		if (seq > last + 1) throw new LedgerError("gap", `page ${seq} of ${key} cannot be kept: the last one kept is ${last}`);
@@ -208,7 +208,7 @@ export class Store {
 		this.#query("DELETE FROM journals WHERE key = ?", key);
 	}
 
-	/** The id of a journal, and the number of its last page. */
+	/** The id of a journal, and the number of its last batch. */
 	#journal(key: string): [id: number, seq: number] | undefined {
 		return this.#query<[number, number]>("SELECT id, seq FROM journals WHERE key = ?", key)[0];
 	}

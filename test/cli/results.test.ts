@@ -43,18 +43,18 @@ describe("gimps-node results", () => {
 	};
 
 	it("prints each result as a line, with the key if an exponent has several, while the database is written to", async () => {
-		const pages = [
-			one.page([
+		const batches = [
+			one.batch([
 				[9_689, "L", "0000000000000000", 5],
 				[10_007, "R", "00000000000000AB", 0],
 				[10_009, "F", "1234567"],
 			]),
-			other.page([
+			other.batch([
 				[9_689, "L", "0000000000000000", 7],
 				[10_037, "F", "7654321", 2_000],
 			]),
 		];
-		await ledger.keep({ pages });
+		await ledger.keep({ batches });
 		const all = linesOf(await results("--data-dir", folder));
 		expect(all).toMatchObject([
 			{ status: "P", exponent: 9_689, worktype: "LL", res64: "0000000000000000", "shift-count": 5, key: one.key.slice(0, 8) },
@@ -80,15 +80,15 @@ describe("gimps-node results", () => {
 
 	it("leaves out the results of untrusted keys, and says so in one line", async () => {
 		const [untrusted, rejected, forked] = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
-		const pages = [one, untrusted, rejected, forked].map((maker, index) =>
-			maker.page([
+		const batches = [one, untrusted, rejected, forked].map((maker, index) =>
+			maker.batch([
 				[9_689, "L", "0000000000000000", 5],
 				[10_007 + 2 * index, "F", "1234567"],
 			]),
 		);
-		const twice = [pages[3]!.page, { ...pages[3]!.page, time: 1 }] as const;
+		const twice = [batches[3]!.batch, { ...batches[3]!.batch, time: 1 }] as const;
 		const standing = { known: [one.key, forked.key], wrong: [rejected.key] };
-		await ledger.keep({ pages, standing, forks: [{ key: forked.key, pages: twice }] });
+		await ledger.keep({ batches, standing, forks: [{ key: forked.key, batches: twice }] });
 		const ran = await results("--data-dir", folder);
 		expect(ran.stdout.split("\n").slice(0, -1)).toEqual([
 			expect.stringMatching(/"exponent":9689/),
@@ -115,21 +115,21 @@ describe("gimps-node results", () => {
 			] as const,
 			sig: "-".repeat(86),
 		};
-		await ledger.keep({ pages: [{ page: own, hash: "h".repeat(43) }, new JournalMaker().page([[10_009, "F", "1234567"]])] });
+		await ledger.keep({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
 	});
 
 	it("prints one line that explains why there are no results", async () => {
-		await ledger.keep({ pages: [one.page([[10_007, "F", "1234567"]])] });
+		await ledger.keep({ batches: [one.batch([[10_007, "F", "1234567"]])] });
 		const ran = await results("--data-dir", folder, "--to", "3000");
 		expect(ran).toMatchObject({ stdout: "", stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/) });
 		expect((await ran.ended).code).toBe(0);
 	});
 
 	it("ends silently if the reader of its output has gone", async () => {
-		await ledger.keep({ pages: one.pages(200, 100) });
+		await ledger.keep({ batches: one.batches(200, 100) });
 		const ran = ground.run(["results", "--data-dir", folder]);
 		ran.child.stdout!.destroy();
 		expect(await ran.ended).toEqual({ code: 0, signal: null });

@@ -58,7 +58,7 @@ it("returns which exponents of the range to test last, how far others searched f
 	await readList([...FACTORED, TESTED, BOUNDS]);
 	const { lists } = listsOf("A");
 	await lists.read();
-	const left = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) => lists.isSaidComposite(exponent));
+	const left = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) => lists.isListedComposite(exponent));
 	expect(left).toEqual([20_011, 20_021, 20_029]);
 	expect(lists.triedElsewhere(20_047)).toMatchObject({ bits: 60, b1: 1_000, b2: 0 });
 	expect(lists.triedElsewhere(20_011)).toBeUndefined();

@@ -13,10 +13,10 @@ it("the rate of the node itself is that of the last minute", () => {
 it("the rate of the network is calculated from recent results of trusted keys", () => {
 	const rate = new SearchRate();
 	const now = 1_000 * MINUTE_MS;
-	const page = { tests: 60, squarings: 6_000 };
-	rate.page(now, { key: "known", at: now - 2_000, ...page });
-	rate.page(now, { key: "stranger", at: now - 1_000, ...page });
-	rate.page(now, { key: "known", at: now - 100 * MINUTE_MS, ...page });
+	const batch = { tests: 60, squarings: 6_000 };
+	rate.batch(now, { key: "known", at: now - 2_000, ...batch });
+	rate.batch(now, { key: "stranger", at: now - 1_000, ...batch });
+	rate.batch(now, { key: "known", at: now - 100 * MINUTE_MS, ...batch });
 	const counts = (key: string): boolean => key === "known";
 	expect(rate.others(now, counts)).toEqual({ tests: 1, squarings: 100 });
 	expect(rate.others(now + 10 * MINUTE_MS, counts)).toEqual({ tests: 0, squarings: 0 });

@@ -15,7 +15,7 @@ import { freePorts } from "./ports.ts";
 const JOURNALS = 20;
 const RECORDS = 1_000_000;
 const [, , recordsEach = "500"] = process.argv;
-const PAGES = RECORDS / Number(recordsEach);
+const BATCHES = RECORDS / Number(recordsEach);
 
 /** Sends ten PINGs per second, and records how long each answer took. */
 class Asker {
@@ -57,8 +57,10 @@ try {
 	const primes = primesBetween(5_000, 17_000_000).slice(0, RECORDS);
 	for (let journal = 0, at = 0; journal < JOURNALS; journal++) {
 		const maker = new JournalMaker();
-		const pages = Array.from({ length: PAGES / JOURNALS }, () => maker.page(primes.slice(at, (at += Number(recordsEach))).map(residue)));
-		await ledger.keep({ pages }, { durable: false });
+		const batches = Array.from({ length: BATCHES / JOURNALS }, () =>
+			maker.batch(primes.slice(at, (at += Number(recordsEach))).map(residue)),
+		);
+		await ledger.keep({ batches }, { durable: false });
 	}
 	await ledger.close();
 	const common = ["--data-dir", folder, "--workers", "0", "--http", "0"];
@@ -76,11 +78,11 @@ try {
 	const database = new DatabaseSync(join(folder, `node-${port + 1}`, "ledger.sqlite"), { readOnly: true });
 	const counted = (): number => Number(database.prepare("SELECT count(*) AS pages FROM pages").get()?.["pages"]);
 	let taken = 0;
-	while (taken < PAGES && performance.now() - begun < 180_000) {
+	while (taken < BATCHES && performance.now() - begun < 180_000) {
 		await sleep(250);
 		taken = counted();
 	}
-	console.log(`${taken} of ${PAGES} pages of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
+	console.log(`${taken} of ${BATCHES} pages of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
 	for (const asker of askers) asker.isOn = false;
 	await sleep(200);
 	database.close();

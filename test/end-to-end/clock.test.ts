@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import type { DaemonProcess } from "./daemon-process.ts";
 import { Ground } from "./ground.ts";
-import { keptPages } from "./kept-pages.ts";
+import { keptBatches } from "./kept-pages.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
@@ -34,7 +34,7 @@ describe.skipIf(library === undefined)("a node", () => {
 		set("+0");
 		let node = await start();
 		const key = String((await node.logged("listening"))["key"]);
-		const told = (): number => keptPages(join(folder, `node-${port}`), key).length;
+		const told = (): number => keptBatches(join(folder, `node-${port}`), key).length;
 		const goesOn = (offset: string): Promise<true> => {
 			const before = told();
 			return until(`it tells more at ${offset}`, () => told() > before, 60_000);

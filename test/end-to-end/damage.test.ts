@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import type { DaemonProcess } from "./daemon-process.ts";
 import { Ground } from "./ground.ts";
 import { freePorts } from "./ports.ts";
-import { keptPages } from "./kept-pages.ts";
+import { keptBatches } from "./kept-pages.ts";
 import { until } from "./until.ts";
 
 const ground = new Ground();
@@ -28,9 +28,9 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	const start = (): DaemonProcess => ground.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
 	const victim = await start().listening();
 	const key = String((await victim.logged("listening"))["key"]);
-	await until("its witness has a page of it", () => keptPages(witnessFolder, key).length > 0);
+	await until("its witness has a page of it", () => keptBatches(witnessFolder, key).length > 0);
 	await victim.end("SIGKILL");
-	const told = keptPages(witnessFolder, key);
+	const told = keptBatches(witnessFolder, key);
 
 	for (const file of files(victimFolder).filter((name) => name.includes("/tests/"))) writeFileSync(file, "garbage");
 	const ledger = join(victimFolder, "ledger.sqlite");
@@ -40,8 +40,8 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	const again = start();
 	expect(await again.logged("listening")).toMatchObject({ key });
 	expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
-	await until("it has its own journal back, and writes on", () => keptPages(victimFolder, key).length > told.length);
-	expect(keptPages(victimFolder, key).slice(0, told.length)).toEqual(told);
+	await until("it has its own journal back, and writes on", () => keptBatches(victimFolder, key).length > told.length);
+	expect(keptBatches(victimFolder, key).slice(0, told.length)).toEqual(told);
 	expect(again.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 	await again.end("SIGTERM");
 
@@ -68,7 +68,7 @@ test("a node without peers that lost its database continues with a new key, and 
 	expect(await again.ended).toMatchObject({ code: 0 });
 	const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
 	expect(after).not.toBe(before);
-	expect(keptPages(own, after!)).not.toEqual([]);
+	expect(keptBatches(own, after!)).not.toEqual([]);
 	const aside = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
 	expect(readFileSync(join(own, aside!), "utf8")).toBe(keyFile);
 });

@@ -43,17 +43,17 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 				program: [...disk.program, process.execPath, CLI],
 			})
 			.listening();
-	const told = async (): Promise<number> => pagesIn(join(folder, `node-${port}`)).length;
+	const told = async (): Promise<number> => batchesIn(join(folder, `node-${port}`)).length;
 	const tests = async (node: DaemonProcess): Promise<number> => (await node.state()).search.tests_done;
 	let copies = 0;
 	/** Checks that everything the other node has received is on the disk. The node is suspended while its database is copied, so that the copy is consistent. */
 	const expectKept = (node: DaemonProcess): void => {
 		const copy = join(folder, `copy-${copies++}`);
-		const heard = pagesIn(join(folder, `node-${port}`));
+		const heard = batchesIn(join(folder, `node-${port}`));
 		node.child.kill("SIGSTOP");
 		disk.copyTo(copy);
 		node.child.kill("SIGCONT");
-		expect(pagesIn(join(copy, `node-${port + 1}`))).toEqual(expect.arrayContaining(heard));
+		expect(batchesIn(join(copy, `node-${port + 1}`))).toEqual(expect.arrayContaining(heard));
 	};
 
 	test("that is full: the search continues, only stored results are published, and the others follow when there is space", async () => {
@@ -105,10 +105,10 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 
 const COMMON = ["--generate-every", "0", "--http", "0", "--from", "20000"];
 
-function pagesIn(folder: string): string[] {
+function batchesIn(folder: string): string[] {
 	const reader = new LedgerReader(folder);
 	try {
-		return [...reader.pages()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`);
+		return [...reader.batches()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`);
 	} finally {
 		reader.close();
 	}

@@ -1,10 +1,10 @@
 // Reads the blocks of a signed log from a node's folder, as their numbers and signatures.
 import { LedgerReader } from "../../src/storage/reader.ts";
 
-export function keptPages(folder: string, key: string): string[] {
+export function keptBatches(folder: string, key: string): string[] {
 	const reader = new LedgerReader(folder);
 	try {
-		return [...reader.pages({ key })].map(({ seq, sig }) => `${seq} ${sig}`);
+		return [...reader.batches({ key })].map(({ seq, sig }) => `${seq} ${sig}`);
 	} finally {
 		reader.close();
 	}

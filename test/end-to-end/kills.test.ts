@@ -6,14 +6,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
 import { Ground } from "./ground.ts";
 import { freePorts } from "./ports.ts";
-import { keptPages } from "./kept-pages.ts";
+import { keptBatches } from "./kept-pages.ts";
 import { until } from "./until.ts";
 
 const KILLS = Number(process.env["GIMPS_KILLS"] ?? 3);
 /** The time from its start until it is killed. A block is signed every 5 s, and many tests end every second. */
 const LONGEST_LIFE_MS = 6_000;
 /** The time in which a block is announced, requested and sent. */
-const AFTER_PAGE_MS = 400;
+const AFTER_BATCH_MS = 400;
 
 const ground = new Ground();
 afterEach(() => ground.close());
@@ -34,23 +34,23 @@ test("a node that is killed again and again keeps its identity and everything th
 		// It is killed alternately at any time, and about when a block is signed.
 		if (kill % 2 === 1) await sleep(Math.random() * LONGEST_LIFE_MS);
 		else {
-			const written = keptPages(victimFolder, key).length;
-			await until("a page is written", () => keptPages(victimFolder, key).length > written);
-			await sleep(Math.random() * AFTER_PAGE_MS);
+			const written = keptBatches(victimFolder, key).length;
+			await until("a page is written", () => keptBatches(victimFolder, key).length > written);
+			await sleep(Math.random() * AFTER_BATCH_MS);
 		}
 		await victim.end("SIGKILL");
-		const announced = keptPages(witnessFolder, key);
-		expect(keptPages(victimFolder, key)).toEqual(expect.arrayContaining(announced));
+		const announced = keptBatches(witnessFolder, key);
+		expect(keptBatches(victimFolder, key)).toEqual(expect.arrayContaining(announced));
 		victim = await start();
 		expect((await victim.logged("listening"))["key"]).toBe(key);
 	}
-	const before = keptPages(victimFolder, key).length;
+	const before = keptBatches(victimFolder, key).length;
 	const own = await until("it goes on", () => {
-		const pages = keptPages(victimFolder, key);
-		return pages.length > before && pages;
+		const batches = keptBatches(victimFolder, key);
+		return batches.length > before && batches;
 	});
-	await until("its witness has all", () => keptPages(witnessFolder, key).length >= own.length);
-	expect(keptPages(witnessFolder, key).slice(0, own.length)).toEqual(own);
+	await until("its witness has all", () => keptBatches(witnessFolder, key).length >= own.length);
+	expect(keptBatches(witnessFolder, key).slice(0, own.length)).toEqual(own);
 	console.log(`${KILLS} kills, ${before} pages`);
 	for (const node of [witness, victim]) expect(node.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 });

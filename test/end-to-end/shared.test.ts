@@ -3,8 +3,8 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { LedgerReader } from "../../src/storage/reader.ts";
-import type { Page } from "../../src/search/page.ts";
-import { recordsOf } from "../../src/search/page.ts";
+import type { Batch } from "../../src/search/batch.ts";
+import { recordsOf } from "../../src/search/batch.ts";
 import type { ResultRecord } from "../../src/search/record.ts";
 import type { DaemonProcess } from "./daemon-process.ts";
 import { Ground } from "./ground.ts";
@@ -42,22 +42,22 @@ class Club {
 	}
 
 	/** The signed blocks in the database of a node. */
-	pages(index: number): Page[] {
+	batches(index: number): Batch[] {
 		const reader = new LedgerReader(join(this.folder, `node-${this.#first + index}`));
 		try {
-			return [...reader.pages()];
+			return [...reader.batches()];
 		} finally {
 			reader.close();
 		}
 	}
 
 	records(index: number): ResultRecord[] {
-		return this.pages(index).flatMap(recordsOf);
+		return this.batches(index).flatMap(recordsOf);
 	}
 }
 
-function names(pages: readonly Page[]): string[] {
-	return pages.map(({ key, seq, sig }) => `${key} ${seq} ${sig}`).sort();
+function names(batches: readonly Batch[]): string[] {
+	return batches.map(({ key, seq, sig }) => `${key} ${seq} ${sig}`).sort();
 }
 
 test("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
@@ -85,12 +85,12 @@ test("two nodes complete a range together, end by themselves, and have the same 
 		await node.logged("range settled", { from: 9_000, to: 13_000 });
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
-	expect(names(club.pages(0))).toEqual(names(club.pages(1)));
+	expect(names(club.batches(0))).toEqual(names(club.batches(1)));
 	const records = club.records(0);
 	const tested = records.filter((record) => record.kind !== "factor");
 	const primes = new Set(tested.filter(({ res64 }) => /^0+$/.test(res64)).map(({ exponent }) => exponent));
 	expect([...primes].sort((a, b) => a - b)).toEqual([9_689, 9_941, 11_213]);
-	const authors = new Set(club.pages(0).map(({ key }) => key));
+	const authors = new Set(club.batches(0).map(({ key }) => key));
 	expect(authors.size).toBe(2);
 	const vectors = JSON.parse(readFileSync(new URL("../engine/vectors/residues.json", import.meta.url), "utf8")) as {
 		readonly wholeLucasLehmer: Vector[];
@@ -109,16 +109,16 @@ test("a killed node keeps its identity and its published results, and continues"
 	const key = (await two.logged("listening"))["key"];
 	await one.logged("key known", { key });
 	await two.end("SIGKILL");
-	const told = names(club.pages(0).filter((page) => page.key === key));
+	const told = names(club.batches(0).filter((batch) => batch.key === key));
 	expect(told.length).toBeGreaterThan(0);
-	expect(names(club.pages(1))).toEqual(expect.arrayContaining(told));
+	expect(names(club.batches(1))).toEqual(expect.arrayContaining(told));
 	const again = club.start(1);
 	expect((await again.logged("listening"))["key"]).toBe(key);
 	expect(await Promise.all([one.ended, again.ended])).toEqual([
 		{ code: 0, signal: null },
 		{ code: 0, signal: null },
 	]);
-	expect(names(club.pages(0))).toEqual(names(club.pages(1)));
+	expect(names(club.batches(0))).toEqual(names(club.batches(1)));
 	for (const node of [one, again]) expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 });
 
@@ -152,14 +152,14 @@ test("two nodes with copies of the same data folder notice that, create new keys
 	// The folder contains a key and a signed block when it is copied.
 	const original = club.start(1, ["--from", "20000"]);
 	const key = (await original.logged("listening"))["key"];
-	await until("a page is written", () => club.pages(1).length > 0);
+	await until("a page is written", () => club.batches(1).length > 0);
 	await original.end("SIGTERM");
 	cpSync(join(club.folder, `node-${first + 1}`), join(club.folder, `node-${first + 2}`), { recursive: true });
 	// Each node signs a block while the other is not running.
-	const before = club.pages(1).length;
+	const before = club.batches(1).length;
 	for (const index of [1, 2]) {
 		const alone = club.start(index, ["--from", "20000"]);
-		await until("it writes on", () => club.pages(index).length > before);
+		await until("it writes on", () => club.batches(index).length > before);
 		await alone.end("SIGKILL");
 	}
 	// The range has no results yet. Otherwise a node could end before it finds the other.

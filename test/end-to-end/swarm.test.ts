@@ -66,7 +66,7 @@ test.skipIf(dht === null)(
 		const pagesOf = (index: number): Set<string> => {
 			const reader = new LedgerReader(join(folders[index]!, `node-${ports[index]}`));
 			try {
-				return new Set([...reader.pages()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`));
+				return new Set([...reader.batches()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`));
 			} finally {
 				reader.close();
 			}

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { LedgerReader } from "../../src/storage/reader.ts";
-import { recordsOf } from "../../src/search/page.ts";
+import { recordsOf } from "../../src/search/batch.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 
@@ -40,7 +40,7 @@ function recorded(folders: readonly string[]): { readonly records: number; reado
 	if (first === undefined) throw new Error("no node");
 	const reader = new LedgerReader(first);
 	try {
-		const records = [...reader.pages()].flatMap(recordsOf);
+		const records = [...reader.batches()].flatMap(recordsOf);
 		const exponents = new Set(records.map(({ exponent }) => exponent)).size;
 		return { records: records.length, exponents, tests: records.filter((record) => record.kind !== "factor").length };
 	} finally {

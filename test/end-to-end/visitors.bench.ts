@@ -15,7 +15,7 @@ import { idOfKey } from "../../src/protocol/links/key-proof.ts";
 import { wireForm } from "../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { isKnown, refutes } from "../../src/search/exponents.ts";
-import { bytesOf, type Page, textOf } from "../../src/search/page.ts";
+import { byteLength, type Batch, batchText } from "../../src/search/batch.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
@@ -44,7 +44,7 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 	const id = idOfKey(key);
 	const hashOf = (text: string): string => hash("sha256", text, "base64url");
 	const sockets = new Map<number, WebSocket>();
-	const pages = new Map<string, Page>();
+	const batches = new Map<string, Batch>();
 	let last = 0;
 	let timer: NodeJS.Timeout | undefined;
 	let feed: (input: Input) => void = () => {};
@@ -98,30 +98,30 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			connections: {
 				dial,
 				trust: ignore,
-				merit: ignore,
+				credit: ignore,
 				ban: ignore,
 				send: ({ to, message }) => to.forEach(({ link }) => sockets.get(link)?.send(JSON.stringify(wireForm(message)))),
-				"hang-up": ({ link }) => sockets.get(link)?.close(),
+				"close-link": ({ link }) => sockets.get(link)?.close(),
 				"await-drain": ({ link }) => later({ type: "drained", link }),
 			},
 			storage: {
-				write: ({ pages: kept = [] }, _isDurable, done) => {
-					for (const { page } of kept) pages.set(`${page.key} ${page.seq}`, page);
+				write: ({ batches: kept = [] }, _isDurable, done) => {
+					for (const { batch } of kept) batches.set(`${batch.key} ${batch.seq}`, batch);
 					done(null);
 				},
-				"read-pages": ({ id: order, wants }) => {
+				"read-batches": ({ id: order, wants }) => {
 					const found = wants.flatMap(([owner, from, count]) =>
-						Array.from({ length: count }, (_, index) => pages.get(`${owner} ${from + index}`) ?? []).flat(),
+						Array.from({ length: count }, (_, index) => batches.get(`${owner} ${from + index}`) ?? []).flat(),
 					);
-					later({ type: "pages-read", id: order, pages: found, bytes: 0, left: [] });
+					later({ type: "batches-read", id: order, batches: found, bytes: 0, remaining: [] });
 				},
 			},
 			// The cluster is honest, and signatures cost the visitor's device, not the nodes.
 			signatures: {
 				verify: ({ id: order }) => later({ type: "verified", id: order, isValid: true }),
-				"verify-pages": ({ id: order, pages: some }) => {
-					const answers = some.map(textOf).map((text) => ({ hash: hashOf(text), bytes: bytesOf(text) }));
-					later({ type: "pages-verified", id: order, answers });
+				"verify-batches": ({ id: order, batches: some }) => {
+					const answers = some.map(batchText).map((text) => ({ hash: hashOf(text), bytes: byteLength(text) }));
+					later({ type: "batches-verified", id: order, answers });
 				},
 				"verify-leases": ({ id: order, leases }) => later({ type: "leases-verified", id: order, answers: leases.map(() => true) }),
 			},

@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
 import { readLeases } from "../../src/search/payloads.ts";
-import { LEASE_CELLS, LEASES_IN_MESSAGE } from "../../src/search/limits.ts";
-import { PAGE_BYTES } from "../../src/search/page.ts";
+import { MAX_BLOCKS_PER_LEASE, MAX_LEASES_PER_MESSAGE } from "../../src/search/limits.ts";
+import { MAX_BATCH_BYTES } from "../../src/search/batch.ts";
 import * as limits from "../../src/net/limits.ts";
 import { READ_SLICE_MS, READ_TURN_MS } from "../../src/net/read-scheduler.ts";
 
@@ -20,15 +20,15 @@ it("bytes: untrusted links have shorter lines than peers, these fit into a link'
 });
 
 it("bytes: a message with two signed blocks fits into a line", () => {
-	expect(2 * PAGE_BYTES + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
+	expect(2 * MAX_BATCH_BYTES + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
 });
 
 it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])(
 	"bytes: a message with the most leases fits into a line, with exponents up to %i",
 	(last) => {
-		const cells = Array.from({ length: LEASE_CELLS }, (_, index) => last - LEASE_CELLS + index + 1);
+		const cells = Array.from({ length: MAX_BLOCKS_PER_LEASE }, (_, index) => last - MAX_BLOCKS_PER_LEASE + index + 1);
 		const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
-		const read = readLeases(Array.from({ length: LEASES_IN_MESSAGE }, () => lease));
+		const read = readLeases(Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease));
 		expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
 		expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
 	},

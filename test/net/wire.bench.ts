@@ -72,7 +72,7 @@ class Station {
 					message,
 				);
 			} else if (output.type === "trust") this.transport.trust(output.link);
-			else if (output.type === "hang-up") this.transport.hangUp(output.link, output.reason);
+			else if (output.type === "close-link") this.transport.hangUp(output.link, output.reason);
 			else if (output.type === "fault") throw new Error(`the benchmark's own messages are at fault: ${output.fault.code}`);
 		}
 	}

@@ -59,9 +59,9 @@ class Stage {
 					},
 					dial: nothing,
 					trust: nothing,
-					merit: nothing,
+					credit: nothing,
 					"await-drain": nothing,
-					"hang-up": nothing,
+					"close-link": nothing,
 					ban: nothing,
 				},
 				storage: {
@@ -70,7 +70,7 @@ class Stage {
 							if (error === null) this.kept.push(...primes.map(({ exponent }) => exponent));
 							done(error);
 						}),
-					"read-pages": nothing,
+					"read-batches": nothing,
 				},
 				observer: {
 					performed: (output, at) => void (output.type === "send" && this.sentAt.push(at)),

@@ -8,7 +8,7 @@ import { createEngine } from "../../src/engine/create-engine.ts";
 import type { Engine } from "../../src/engine/engine.ts";
 import { readPublicKey } from "../../src/storage/identity.ts";
 import { LedgerReader } from "../../src/storage/reader.ts";
-import { recordsOf } from "../../src/search/page.ts";
+import { recordsOf } from "../../src/search/batch.ts";
 import { Ground } from "../end-to-end/ground.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 
@@ -85,7 +85,7 @@ describe("databases of earlier versions", () => {
 	])("of %s are read completely", (commit, records, own, key) => {
 		const folder = join(copyOf(`${commit}/data`), "node-24060");
 		const reader = new LedgerReader(folder);
-		const pages = [...reader.pages()];
+		const pages = [...reader.batches()];
 		reader.close();
 		expect(pages.flatMap(recordsOf)).toHaveLength(records);
 		expect(pages.filter((page) => page.key === key)).toHaveLength(own);
@@ -99,7 +99,7 @@ describe("nodes of earlier versions", () => {
 		const node = ground.run(["run", ...where, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...more]);
 		expect(await node.ended, node.stderr + node.stdout).toEqual({ code: 0, signal: null });
 		const reader = new LedgerReader(join(folder, "node-24060"));
-		const records = [...reader.pages()].flatMap(recordsOf);
+		const records = [...reader.batches()].flatMap(recordsOf);
 		reader.close();
 		return records;
 	}

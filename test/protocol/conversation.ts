@@ -102,7 +102,7 @@ function input(verb: string, words: readonly string[]): NodeInput {
 		case "rumour":
 			return { type: "rumour", ttl: Number(first) };
 		case "start":
-			return { type: "start", remembered: { primes: [], peers: [] } };
+			return { type: "start", restored: { primes: [], peers: [] } };
 		case "timer":
 		case "sleep":
 		case "wake-up":
@@ -153,11 +153,11 @@ function show(output: NodeOutput, prefix: string): string[] {
 		return [`\t${prefix}to the search, from ${output.from.peer}: ${msg_type} ${JSON.stringify(data)}`];
 	}
 	// This has no effect on the conversation.
-	if (output.type === "merit") return [];
+	if (output.type === "credit") return [];
 	if (output.type === "dial")
 		return [`\t${prefix}dial address=${output.address}${output.learnedFrom === null ? "" : ` learned-from=${output.learnedFrom}`}`];
 	if (output.type === "record") return [`\t${prefix}record exponent=${output.exponent} finder=${output.finder}`];
-	if (output.type === "heard") return output.duplicate ? [`\t${prefix}duplicate`] : [];
+	if (output.type === "message-received") return output.duplicate ? [`\t${prefix}duplicate`] : [];
 	if (output.type === "event") {
 		const { level, text } = LOG_LINES[output.event];
 		return [`\t${prefix}${level}: ${text}${facts(output.facts)}`];

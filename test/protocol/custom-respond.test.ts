@@ -24,7 +24,7 @@ it("a function that does nothing makes a node that neither answers nor learns an
 	expect(result).not.toContain("PONG");
 	expect(result).not.toContain("peer=5003");
 	expect(result).toContain("peer evicted peer=5002");
-	expect(result).toContain("hang-up link=1 reason=stale");
+	expect(result).toContain("close-link link=1 reason=stale");
 	expect(result).toContain("largest 2 by 5001");
 });
 

@@ -18,7 +18,7 @@ function node(evidenceFor?: (exponent: number, key: string) => number): Node {
 		sign: () => "",
 		...(evidenceFor && { evidenceFor }),
 	});
-	made.handle(0, { type: "start", remembered: { primes: [], peers: [] } });
+	made.handle(0, { type: "start", restored: { primes: [], peers: [] } });
 	return made;
 }
 
@@ -47,7 +47,7 @@ describe("a node", () => {
 		for (; id < 10 * PRIME_RATE.burst; id++) {
 			const outputs = receive(flooded, 0, 1, prime(id, 5_002, 2));
 			expect(outputs).toContainEqual({ type: "dropped", link: 1, msg_type: "PRIME" });
-			expect(outputs.some((output) => output.type === "fault" || output.type === "hang-up" || output.type === "ban")).toBe(false);
+			expect(outputs.some((output) => output.type === "fault" || output.type === "close-link" || output.type === "ban")).toBe(false);
 		}
 		expect([...flooded.links]).toHaveLength(1);
 	});
@@ -127,7 +127,7 @@ describe("a node", () => {
 		}
 		open(crowded, 1, link);
 		outputs = receive(crowded, 1, link, prime(0, 300_000, 2, 300_000));
-		expect(outputs).toEqual([{ type: "hang-up", link, reason: "no room" }]);
+		expect(outputs).toEqual([{ type: "close-link", link, reason: "no room" }]);
 		expect(crowded.links.get(link)).toBeUndefined();
 	});
 

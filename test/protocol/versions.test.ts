@@ -8,7 +8,7 @@ import { wireForm } from "../../src/protocol/messages/kinds.ts";
 import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { SharedPayload, SignedLease } from "../../src/search/payloads.ts";
-import type { Page } from "../../src/search/page.ts";
+import type { Batch } from "../../src/search/batch.ts";
 
 /** The recorded lines that a node of each release sent to a peer. */
 const RELEASES = new URL("releases/", import.meta.url);
@@ -37,7 +37,7 @@ class CurrentNode {
 	);
 
 	constructor() {
-		this.#node.handle(0, { type: "start", remembered: { primes: [], peers: [] } });
+		this.#node.handle(0, { type: "start", restored: { primes: [], peers: [] } });
 		const host = "10.0.0.2";
 		this.#node.handle(0, { type: "opened", opened: { link: 1, direction: "accepted", address: `${host}:4`, host, loopback: false } });
 	}
@@ -54,7 +54,7 @@ class CurrentNode {
 }
 
 function faultsIn(outputs: readonly NodeOutput[]): NodeOutput[] {
-	return outputs.filter(({ type }) => type === "fault" || type === "hang-up" || type === "ban");
+	return outputs.filter(({ type }) => type === "fault" || type === "close-link" || type === "ban");
 }
 
 describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
@@ -73,7 +73,7 @@ describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
 	it("is answered in its own version", () => {
 		const node = new CurrentNode();
 		const lease = { key: "K".repeat(43), number: 1, cells: [8_192], seconds: 60, sig: "S".repeat(86) } satisfies SignedLease;
-		const page = { key: lease.key, seq: 1, prev: "", time: 0, records: [[3, "F", "7"]], sig: lease.sig } satisfies Page;
+		const page = { key: lease.key, seq: 1, prev: "", time: 0, records: [[3, "F", "7"]], sig: lease.sig } satisfies Batch;
 		for (const line of lines) node.receive(line);
 		const sent = {
 			LEASE: node.sends({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),

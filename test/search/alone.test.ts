@@ -78,7 +78,7 @@ describe("the search of one node", () => {
 			bench.tested([...bench.running][0]!, false);
 		}
 		expect(bench.begun.length).toBe(34);
-		bench.feed({ type: "rest" });
+		bench.feed({ type: "stop-search" });
 		expect([bench.running.size, bench.alone.above, bench.ended]).toEqual([0, null, []]);
 	});
 

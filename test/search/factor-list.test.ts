@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { factorLists, isWireRecord, recordsIn } from "../../src/search/record.ts";
-import { PAGE_BYTES, recordsOf } from "../../src/search/page.ts";
+import { MAX_BATCH_BYTES, recordsOf } from "../../src/search/batch.ts";
 
 const FACTORS = [
 	{ exponent: 11, factor: "23" },
@@ -45,14 +45,14 @@ describe("a list of factors in one record", () => {
 			expect(isWireRecord(bad)).toBe(false);
 	});
 
-	it("is split if it is too long for a page", () => {
+	it("is split if it is too long for a batch", () => {
 		const factors = Array.from({ length: 5_000 }, (_, i) => ({
 			exponent: 140_000_001 + 40 * i,
 			factor: String(2n * 1277n * 10n ** 95n + 1n),
 		}));
 		const lists = factorLists(factors);
 		expect(lists.length).toBeGreaterThan(10);
-		expect(Math.max(...lists.map((list) => JSON.stringify([list]).length))).toBeLessThan(PAGE_BYTES - 400);
+		expect(Math.max(...lists.map((list) => JSON.stringify([list]).length))).toBeLessThan(MAX_BATCH_BYTES - 400);
 		expect(recordsOf({ records: lists }).map(({ exponent }) => exponent)).toEqual(factors.map(({ exponent }) => exponent));
 	});
 });

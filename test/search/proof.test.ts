@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
-import type { Page } from "../../src/search/page.ts";
-import { readPages, recordsOf } from "../../src/search/page.ts";
+import type { Batch } from "../../src/search/batch.ts";
+import { readBatches, recordsOf } from "../../src/search/batch.ts";
 import { charactersOf, proofRecord, proofsOf, readProofPiece } from "../../src/search/payloads.ts";
 import { isWireRecord, recordsIn, toWire, type WireRecord } from "../../src/search/record.ts";
 
 const HASH = "a-_0".repeat(11).slice(1);
 const PROOF = { exponent: 10_007, power: 3, bytes: 4 * 1_251 + 60, hash: HASH };
 
-function page(...records: WireRecord[]): Page {
+function batch(...records: WireRecord[]): Batch {
 	return { key: HASH, seq: 1, prev: "", time: 1, records, sig: "s".repeat(86) };
 }
 
-describe("a proof in a page", () => {
+describe("a proof in a batch", () => {
 	it("is read back unchanged, and does not count as a result", () => {
-		const [read] = readPages(JSON.parse(JSON.stringify([page([10_007, "R", "0123456789ABCDEF", 5], proofRecord(PROOF))])))!;
+		const [read] = readBatches(JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofRecord(PROOF))])))!;
 		expect(proofsOf(read!)).toEqual([PROOF]);
 		expect(recordsOf(read!)).toEqual([{ kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 5 }]);
 	});
@@ -25,7 +25,7 @@ describe("a proof in a page", () => {
 		["is shorter than its residues", [10_007, "P", 3, 4 * 1_251, HASH]],
 		["is longer than its residues and lines", [10_007, "P", 3, 4 * 1_251 + 129, HASH]],
 		["has no hash", [10_007, "P", 3, PROOF.bytes, "short"]],
-	])("is ignored if it %s", (_, wire) => expect(proofsOf(page(wire as unknown as WireRecord))).toEqual([]));
+	])("is ignored if it %s", (_, wire) => expect(proofsOf(batch(wire as unknown as WireRecord))).toEqual([]));
 });
 
 describe("a residue from the check of a proof", () => {

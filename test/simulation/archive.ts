@@ -1,13 +1,13 @@
-// Stores the pages of all journals of a simulated network, each only once however many nodes have it. A node's own copy is a chain and the number of its
-// pages that the node has. If a key forks its journal, each version is a chain of its own.
-import type { HashedPage } from "../../src/search/page.ts";
-import { bytesOf, recordsOf, textOf } from "../../src/search/page.ts";
+// Stores the batches of all journals of a simulated network, each only once however many nodes have it. A node's own copy is a chain and the number of its
+// batches that the node has. If a key forks its journal, each version is a chain of its own.
+import type { HashedBatch } from "../../src/search/batch.ts";
+import { byteLength, recordsOf, batchText } from "../../src/search/batch.ts";
 import { packed } from "../../src/search/record.ts";
 
-export interface ArchivedPage extends HashedPage {
-	/** The length of this page's text. */
+export interface ArchivedBatch extends HashedBatch {
+	/** The length of this batch's text. */
 	readonly bytes: number;
-	/** The length of all texts of the chain up to this page. */
+	/** The length of all texts of the chain up to this batch. */
 	readonly bytesSoFar: number;
 	/** The exponent, kind, residue halves and shift of each record. */
 	readonly records: readonly (readonly number[])[];
@@ -15,36 +15,36 @@ export interface ArchivedPage extends HashedPage {
 
 /** A node's copy of the journal of one key. */
 export interface Chain {
-	readonly pages: ArchivedPage[];
+	readonly batches: ArchivedBatch[];
 	length: number;
 }
 
 export class Archive {
-	readonly #chains = new Map<string, ArchivedPage[]>();
+	readonly #chains = new Map<string, ArchivedBatch[]>();
 
-	/** The copy of a journal before the node has any page of it. */
+	/** The copy of a journal before the node has any batch of it. */
 	begin(key: string): Chain {
-		let pages = this.#chains.get(key);
-		if (pages === undefined) this.#chains.set(key, (pages = []));
-		return { pages, length: 0 };
+		let batches = this.#chains.get(key);
+		if (batches === undefined) this.#chains.set(key, (batches = []));
+		return { batches, length: 0 };
 	}
 
-	/** Returns the chain with one more page. */
-	append(chain: Chain, hashed: HashedPage): Chain {
-		const { pages, length } = chain;
-		const next = pages[length];
-		if (next !== undefined && next.hash !== hashed.hash) return this.append({ pages: pages.slice(0, length), length }, hashed);
-		if (next === undefined) pages.push(archived(hashed, pages[length - 1]?.bytesSoFar ?? 0));
+	/** Returns the chain with one more batch. */
+	append(chain: Chain, hashed: HashedBatch): Chain {
+		const { batches, length } = chain;
+		const next = batches[length];
+		if (next !== undefined && next.hash !== hashed.hash) return this.append({ batches: batches.slice(0, length), length }, hashed);
+		if (next === undefined) batches.push(archived(hashed, batches[length - 1]?.bytesSoFar ?? 0));
 		chain.length++;
 		return chain;
 	}
 }
 
-function archived({ page, hash }: HashedPage, bytesBefore: number): ArchivedPage {
-	const bytes = bytesOf(textOf(page));
-	const records = recordsOf(page).map((record) => {
+function archived({ batch, hash }: HashedBatch, bytesBefore: number): ArchivedBatch {
+	const bytes = byteLength(batchText(batch));
+	const records = recordsOf(batch).map((record) => {
 		const { kind, high, low, shift } = packed(record);
 		return [record.exponent, kind, high, low, shift];
 	});
-	return { page, hash, bytes, bytesSoFar: bytesBefore + bytes, records };
+	return { batch, hash, bytes, bytesSoFar: bytesBefore + bytes, records };
 }

@@ -5,8 +5,8 @@ import type { DaemonTwin } from "./daemon-twin.ts";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { Thief } from "./thief.ts";
-import { cellOf } from "../../src/search/grid.ts";
-import { LEASE_CELLS } from "../../src/search/limits.ts";
+import { blockOf } from "../../src/search/blocks.ts";
+import { MAX_BLOCKS_PER_LEASE } from "../../src/search/limits.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 
 const MINUTE_MS = 60_000;
@@ -64,7 +64,7 @@ function leaveWithProofs(seed: number): void {
 	slow.up();
 	network.run(40 * MINUTE_MS);
 	laptop.down(true);
-	const settled = laptop.ledger.pagesOf(laptop.key).flatMap(({ records }) => records.flatMap(([p, kind]) => (kind === "R" ? [p] : [])));
+	const settled = laptop.ledger.batchesOf(laptop.key).flatMap(({ records }) => records.flatMap(([p, kind]) => (kind === "R" ? [p] : [])));
 	const again: number[] = [];
 	newNode.onTested = (exponent) => void (settled.includes(exponent) && again.push(exponent));
 	newNode.up();
@@ -73,28 +73,28 @@ function leaveWithProofs(seed: number): void {
 	assert.deepEqual(again, [], "tested again");
 }
 
-/** The cells that a key would lease if it leased as many as possible. */
-function allCells({ daemons }: SharedNetwork): () => readonly number[] {
+/** The blocks that a key would lease if it leased as many as possible. */
+function allBlocks({ daemons }: SharedNetwork): () => readonly number[] {
 	return () => {
 		const { isUp, core } = daemons[0]!;
-		return isUp ? core.shared!.evidence.knowledge.openCells(LEASE_CELLS, () => false).map(({ start }) => start) : [];
+		return isUp ? core.shared!.evidence.knowledge.openBlocks(MAX_BLOCKS_PER_LEASE, () => false).map(({ start }) => start) : [];
 	};
 }
 
-/** A key leases as many cells as possible and never tests anything. It must not keep as many from others as an honest one. */
+/** A key leases as many blocks as possible and never tests anything. It must not keep as many from others as an honest one. */
 function squat(seed: number, secondsPerTest: number): void {
 	const nodes = 8;
 	const network = new SharedNetwork({ seed, nodes, from: 131_072, to: null, secondsPerTest, spread: 2, isWatched: false });
 	network.start();
 	network.run(MINUTE_MS);
-	const squatter = new Thief({ port: 77, victims: network.daemons.map(({ port }) => port), cells: allCells(network) }, network);
+	const squatter = new Thief({ port: 77, victims: network.daemons.map(({ port }) => port), blocks: allBlocks(network) }, network);
 	let [squatted, held] = [0, 0];
 	for (let look = 0; look < 60; look++) {
 		network.run(5_000);
 		for (const { core } of network.daemons) {
 			const { scheduler, journals } = core.shared!;
-			for (const { key, cells } of scheduler.leases.held()) {
-				const heeded = cells.filter((cell) => scheduler.leases.reserves(network.clock.now, key, cell)).length;
+			for (const { key, blocks: cells } of scheduler.leases.held()) {
+				const heeded = cells.filter((block) => scheduler.leases.reserves(network.clock.now, key, block)).length;
 				if (journals.table.get(key).key === squatter.key) squatted += heeded;
 				else held += heeded;
 			}
@@ -159,7 +159,7 @@ class PrimeSearch {
 function steal(seed: number, seats: readonly number[], leasesAll = false): void {
 	const search = new PrimeSearch(seed);
 	const victims = seats.map((seat) => search.ports[seat]!);
-	const attacker = new Thief({ port: 77, victims, ...(leasesAll ? { cells: allCells(search.network) } : {}) }, search.network);
+	const attacker = new Thief({ port: 77, victims, ...(leasesAll ? { blocks: allBlocks(search.network) } : {}) }, search.network);
 	search.network.start();
 	search.expectCredit();
 	assert.deepEqual([...search.misled], [], "misled");
@@ -201,8 +201,8 @@ function stealFromSleepers(seed: number): void {
 		network.clock.in(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
 		network.clock.in(6_000, () => network.connections.silent.clear());
 	};
-	const cells = (finds: ReadonlySet<number>): number[] => [...finds].map((exponent) => cellOf(exponent).start);
-	const attacker = new Thief({ port: 77, victims: search.ports, cells }, network);
+	const blocks = (finds: ReadonlySet<number>): number[] => [...finds].map((exponent) => blockOf(exponent).start);
+	const attacker = new Thief({ port: 77, victims: search.ports, blocks }, network);
 	network.start();
 	network.run(MINUTE_MS);
 	for (const sleeper of sleepers) sleeper.feed({ type: "sleep" });

@@ -16,7 +16,7 @@ it("a node that lost its database continues its journal, even if a peer claims t
 	damaged!.ledger.lose();
 	damaged!.up();
 	boaster.begin();
-	const written = (): number => other!.ledger.pagesOf(damaged!.key).length;
+	const written = (): number => other!.ledger.batchesOf(damaged!.key).length;
 	const before = written();
 	network.run(240_000);
 	expect(written(), `seed ${seed}`).toBeGreaterThan(before);

@@ -6,7 +6,7 @@ import { Signed } from "./crypto-twin.ts";
 export type { Host } from "../../src/simulation/connections.ts";
 
 export class Connections extends PlainConnections {
-	/** The checked signatures and stored pages of this network, shared by all nodes. */
+	/** The checked signatures and stored batches of this network, shared by all nodes. */
 	readonly signed = new Signed();
 	readonly archive = new Archive();
 

@@ -2,13 +2,13 @@
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { Input } from "../../src/node/events.ts";
 import { leaseText, type SignedLease } from "../../src/search/payloads.ts";
-import { bytesOf, textOf } from "../../src/search/page.ts";
-import type { Page } from "../../src/search/page.ts";
-import type { PageAnswer } from "../../src/search/shared/events.ts";
+import { byteLength, batchText } from "../../src/search/batch.ts";
+import type { Batch } from "../../src/search/batch.ts";
+import type { VerifiedBatch } from "../../src/search/shared/events.ts";
 
 /** Remembers the results of checks, since a thousand simulated nodes share the same objects. */
 export class Signed {
-	readonly pages = new WeakMap<Page, PageAnswer>();
+	readonly batches = new WeakMap<Batch, VerifiedBatch>();
 	readonly leases = new WeakMap<SignedLease, boolean>();
 }
 
@@ -35,9 +35,9 @@ export class CryptoTwin {
 		clock.in(CHECK_MS, () => answer({ type: "verified", id, isValid: signature(key, text) === sig }));
 	}
 
-	verifyPages(id: number, pages: readonly Page[]): void {
+	verifyBatches(id: number, batches: readonly Batch[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.in(CHECK_MS, () => answer({ type: "pages-verified", id, answers: pages.map((page) => this.#answerFor(page)) }));
+		clock.in(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#answerFor(batch)) }));
 	}
 
 	verifyLeases(id: number, leases: readonly SignedLease[]): void {
@@ -45,12 +45,12 @@ export class CryptoTwin {
 		clock.in(CHECK_MS, () => answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }));
 	}
 
-	#answerFor(page: Page): PageAnswer {
-		const known = this.#signed.pages.get(page);
+	#answerFor(batch: Batch): VerifiedBatch {
+		const known = this.#signed.batches.get(batch);
 		if (known !== undefined) return known;
-		const text = textOf(page);
-		const answer = signature(page.key, text) === page.sig ? { hash: hashOf(text), bytes: bytesOf(text) } : null;
-		this.#signed.pages.set(page, answer);
+		const text = batchText(batch);
+		const answer = signature(batch.key, text) === batch.sig ? { hash: hashOf(text), bytes: byteLength(text) } : null;
+		this.#signed.batches.set(batch, answer);
 		return answer;
 	}
 

@@ -58,7 +58,7 @@ const SECOND_PHASE_MS = 0.5;
 /** The usual time until a socket has sent a message. */
 const DRAIN_MS = 0.1;
 const TESTS_AT_ONCE = 4;
-/** The time to write the last page before the process ends. */
+/** The time to write the last batch before the process ends. */
 const STOPPED_AFTER_MS = 10;
 /** The default time of a test, as for small exponents on a real engine. With it, nodes that search at different times rarely find the same prime. */
 const QUICK_SECONDS = 0.02;
@@ -209,8 +209,8 @@ export class DaemonTwin implements Host {
 				observer: { performed: (output) => this.onOutput(output), write: () => {} },
 			},
 		);
-		this.feed({ type: "start", remembered: this.ledger.open(answer) });
-		this.feed({ type: "remembered-records", records: this.ledger.records() });
+		this.feed({ type: "start", restored: this.ledger.open(answer) });
+		this.feed({ type: "restored-records", records: this.ledger.records() });
 		this.feed({ type: "loaded" });
 	}
 
@@ -303,12 +303,12 @@ export class DaemonTwin implements Host {
 				},
 				dial: ({ address }) => connections.dial(this, address),
 				trust: () => {},
-				merit: () => {},
+				credit: () => {},
 				"await-drain": ({ link }) => {
 					const { incarnation } = this;
 					clock.in(DRAIN_MS, () => this.incarnation === incarnation && this.isUp && this.#driver.feed({ type: "drained", link }));
 				},
-				"hang-up": ({ link, reason }) => {
+				"close-link": ({ link, reason }) => {
 					this.#links.delete(link);
 					connections.hangUp(link, reason);
 				},
@@ -316,11 +316,11 @@ export class DaemonTwin implements Host {
 			},
 			storage: {
 				write: (records, isDurable, done) => this.ledger.write(records, isDurable, done),
-				"read-pages": ({ id, wants }) => this.ledger.readPages(id, wants),
+				"read-batches": ({ id, wants }) => this.ledger.readBatches(id, wants),
 			},
 			signatures: {
 				verify: ({ id, key, text, sig }) => this.#crypto.verify(id, key, text, sig),
-				"verify-pages": ({ id, pages }) => this.#crypto.verifyPages(id, pages),
+				"verify-batches": ({ id, batches }) => this.#crypto.verifyBatches(id, batches),
 				"verify-leases": ({ id, leases }) => this.#crypto.verifyLeases(id, leases),
 			},
 			engine: {
@@ -330,7 +330,7 @@ export class DaemonTwin implements Host {
 			},
 			proofs: {
 				"read-piece": ({ id, hash, at }) => this.#proofs.read(id, hash, at),
-				"keep-piece": ({ hash, at, bytes }) => this.#proofs.keep(hash, at, bytes),
+				"store-piece": ({ hash, at, bytes }) => this.#proofs.keep(hash, at, bytes),
 				"check-proof": ({ exponent, hash }) => this.#proofs.check(exponent, hash),
 				"drop-proof": ({ hash }) => this.#proofs.drop(hash),
 			},

@@ -10,7 +10,7 @@ function liveWithFew({ nodes, links, to }: { readonly nodes: number; readonly li
 	network.start(5_000);
 	network.untilSettled(600_000);
 	network.run(60_000);
-	// If there is less work than nodes, few keys become trusted, and the pages of the others need not reach every node.
+	// If there is less work than nodes, few keys become trusted, and the batches of the others need not reach every node.
 	if (nodes < 50) network.expectAlike();
 	else network.expectAgreement();
 	const lost = network.daemons.filter((_, index) => index % 4 === 1);
@@ -46,7 +46,8 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 			const heard = new Set<number>();
 			for (const daemon of network.daemons)
 				daemon.onOutput = (output) => {
-					const isIt = output.type === "heard" && output.message.msg_originator === sender.port && output.message.msg_id === messageId;
+					const isIt =
+						output.type === "message-received" && output.message.msg_originator === sender.port && output.message.msg_id === messageId;
 					if (isIt && daemon !== sender) heard.add(daemon.port);
 				};
 			sender.feed({ type: "rumour", ttl: 2 });

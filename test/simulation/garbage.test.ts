@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { cellOf } from "../../src/search/grid.ts";
+import { blockOf } from "../../src/search/blocks.ts";
 import { Garbler } from "./garbler.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
@@ -13,8 +13,8 @@ it.for(seedsOf(1, 6))(
 			daemon.onOutput = (output) => {
 				if (output.type === "fault") penalized.add(output.peer);
 			};
-		const cells = [cellOf(20_000).start, cellOf(21_000).start];
-		const garbler = new Garbler({ port: 5_999, victims: network.daemons.map(({ port }) => port), cells }, network);
+		const blocks = [blockOf(20_000).start, blockOf(21_000).start];
+		const garbler = new Garbler({ port: 5_999, victims: network.daemons.map(({ port }) => port), blocks }, network);
 		network.start();
 		network.untilSettled(600_000);
 		network.run(10_000);

@@ -4,7 +4,7 @@ import { keyOf, signature } from "./crypto-twin.ts";
 import type { SimulationDependencies } from "./daemon-twin.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";
-import { textOf } from "../../src/search/page.ts";
+import { batchText } from "../../src/search/batch.ts";
 import { leaseText } from "../../src/search/payloads.ts";
 
 const MALFORMED: readonly unknown[] = [
@@ -18,8 +18,8 @@ const MALFORMED: readonly unknown[] = [
 	{ heads: 1, forks: [] },
 	{ heads: [["k", 1, "h"]], forks: [] },
 	{ heads: [], forks: [{}] },
-	{ key: "A".repeat(43), from: -1, pages: 1 },
-	{ key: "A".repeat(43), from: 1, pages: 1e9 },
+	{ key: "A".repeat(43), from: -1, batches: 1 },
+	{ key: "A".repeat(43), from: 1, batches: 1e9 },
 	[{ key: "A".repeat(43), seq: 1, prev: "", time: 0, records: [], sig: "A".repeat(86) }],
 	{ key: "A".repeat(43), number: 1, cells: [2, 1], seconds: 60, sig: "A".repeat(86) },
 ];
@@ -29,8 +29,8 @@ const ANSWERS = 3;
 const COME_BACK_MS = 200;
 
 interface GarblerOptions extends HostileOptions {
-	/** The cells that it leases forever without working on them. */
-	readonly cells: readonly number[];
+	/** The blocks that it leases forever without working on them. */
+	readonly blocks: readonly number[];
 }
 
 export class Garbler extends HostilePeer {
@@ -81,16 +81,16 @@ export class Garbler extends HostilePeer {
 		if (kind === "HAVE") return { heads: [[key, 1 + turn, "falsch"]], forks: [key], sum: turn };
 		if (kind === "WANT") return [[key, turn % 3 === 0 ? 0 : 2 ** 40, 8]];
 		if (kind === "LEASE") {
-			const lease = { key, number: this.simulation.clock.now + turn, cells: this.#options.cells, seconds: 3_600 };
+			const lease = { key, number: this.simulation.clock.now + turn, cells: this.#options.blocks, seconds: 3_600 };
 			return [{ ...lease, sig: sign(leaseText(lease)) }];
 		}
-		const page = {
+		const batch = {
 			key,
 			seq: 1 + (turn % 2),
 			prev: turn % 2 === 0 ? "" : "A".repeat(43),
 			time: turn,
 			records: [[20_011, "L", "00000000DEADBEEF", 1]],
 		} as const;
-		return [{ ...page, sig: sign(textOf(page)) }];
+		return [{ ...batch, sig: sign(batchText(batch)) }];
 	}
 }

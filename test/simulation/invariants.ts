@@ -8,9 +8,9 @@ import { SUSPENDED_MS, EVICT_EVERY_MS, PEERS_MAX, STALE_AFTER_MS } from "../../s
 import { FORWARDED_TTL_MAX, UNVERIFIED_CLAIMS_MAX } from "../../src/protocol/limits.ts";
 import { type AnyMessage, isSigned, unsigned } from "../../src/protocol/messages/kinds.ts";
 import type { Node } from "../../src/protocol/node.ts";
-import type { Kept } from "../../src/search/shared/events.ts";
+import type { SearchChange } from "../../src/search/shared/events.ts";
 import { isKnown } from "../../src/search/exponents.ts";
-import { recordsOf } from "../../src/search/page.ts";
+import { recordsOf } from "../../src/search/batch.ts";
 import { saysPrime } from "../../src/search/record.ts";
 import { LINK_LIMIT } from "../../src/net/limits.ts";
 
@@ -53,7 +53,7 @@ export class Invariants {
 	readonly #bound = new Map<number, number>();
 	/** The exponents that PRIMEs of other nodes have announced. */
 	readonly #announced = new Set<number>();
-	/** The exponents that the pages of each other key claim to give primes. */
+	/** The exponents that the batches of each other key claim to give primes. */
 	readonly #claimedBy = new Map<string, readonly number[]>();
 	/** This node's own finds, as "exponent msg_id". After the loss of its database it may find a prime again, with another id. */
 	readonly #finds = new Set<string>();
@@ -81,7 +81,7 @@ export class Invariants {
 			this.#largest = 2;
 		}
 		if (input.type === "start")
-			for (const prime of input.remembered.node.primes)
+			for (const prime of input.restored.node.primes)
 				if (prime.finder === this.#own) this.#finds.add(`${prime.exponent} ${prime.message!.msg_id}`);
 				else this.#announced.add(prime.exponent);
 		if (message?.msg_type === "LEASE")
@@ -89,11 +89,11 @@ export class Invariants {
 				this.#leasedUntil.set(key, Math.max(this.#leasedUntil.get(key) ?? 0, now + seconds * 1_000 + LEASE_LAG_MS));
 		this.#silence.suspended(now, this.#suspendedTime(now, input));
 		this.#ending.clear();
-		for (const output of outputs) if (output.type === "hang-up") this.#ending.add(output.link);
+		for (const output of outputs) if (output.type === "close-link") this.#ending.add(output.link);
 		let cause = message;
 		for (const output of outputs) {
 			// A signed PRIME is processed when its signature is checked.
-			if (output.type === "heard") cause = output.message;
+			if (output.type === "message-received") cause = output.message;
 			this.#output(now, output, cause, input.type === "received" ? input.link : null);
 		}
 		this.#time(now, input);
@@ -109,12 +109,12 @@ export class Invariants {
 	}
 
 	#output(now: number, output: Output, message: AnyMessage | null, link: number | null): void {
-		if (output.type === "heard") this.#heard(now, output, link);
+		if (output.type === "message-received") this.#heard(now, output, link);
 		else if (output.type === "send") this.#sent(output.to, output.message, message);
 		else if (output.type === "ban")
 			assert(Number(output.host.replace("node", "")) >= FIRST_LIAR, `an honest node is banned: ${output.host}`);
-		else if (output.type === "hang-up") this.#hungUp(output.link, output.reason);
-		else if (output.type === "keep") this.#kept(output.kept);
+		else if (output.type === "close-link") this.#hungUp(output.link, output.reason);
+		else if (output.type === "store") this.#kept(output.change);
 		else if (output.type === "event") {
 			if (output.event === "prime-found") this.#found(output.facts.exponent, output.facts.msg_id);
 			if (output.event === "key-wrong" || output.event === "key-forked") this.#claimedBy.delete(output.facts.key);
@@ -133,15 +133,15 @@ export class Invariants {
 	}
 
 	/** Remembers the primes that keys claim that are not rejected. */
-	#kept({ dropKeys = [], pages = [] }: Kept): void {
+	#kept({ dropKeys = [], batches = [] }: SearchChange): void {
 		for (const key of dropKeys) this.#claimedBy.delete(key);
-		for (const { page } of pages) {
-			const primes = recordsOf(page).filter(saysPrime);
+		for (const { batch } of batches) {
+			const primes = recordsOf(batch).filter(saysPrime);
 			const { journals, evidence } = this.#core.shared!;
-			const journal = journals.table.find(page.key);
+			const journal = journals.table.find(batch.key);
 			if (primes.length === 0 || journal === undefined || journal === journals.table.own || evidence.trust.isRejected(journal.number))
 				continue;
-			this.#claimedBy.set(page.key, [...(this.#claimedBy.get(page.key) ?? []), ...primes.map(({ exponent }) => exponent)]);
+			this.#claimedBy.set(batch.key, [...(this.#claimedBy.get(batch.key) ?? []), ...primes.map(({ exponent }) => exponent)]);
 		}
 	}
 
@@ -151,7 +151,7 @@ export class Invariants {
 	}
 
 	/** link: null for a signed PRIME, which is processed when its signature is checked. */
-	#heard(now: number, { message, duplicate }: Extract<Output, { readonly type: "heard" }>, link: number | null): void {
+	#heard(now: number, { message, duplicate }: Extract<Output, { readonly type: "message-received" }>, link: number | null): void {
 		assert(this.#node.base.awake, "received a message while asleep");
 		// A signed PRIME is processed later than its sender was last seen.
 		if (!isSignedPrime(message)) this.#silence.heard(now, message.msg_forwarder);

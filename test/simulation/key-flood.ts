@@ -1,19 +1,19 @@
-// A hostile peer with thousands of valid keys. It announces their journals again and again, and delivers every page that is requested.
+// A hostile peer with thousands of valid keys. It announces their journals again and again, and delivers every batch that is requested.
 import { hashOf, keyOf, signature } from "./crypto-twin.ts";
 import type { SimulationDependencies } from "./daemon-twin.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";
 import { headOf } from "../../src/search/payloads.ts";
-import { HEADS } from "../../src/search/limits.ts";
-import { textOf } from "../../src/search/page.ts";
-import type { Page } from "../../src/search/page.ts";
+import { MAX_HEADS_PER_MESSAGE } from "../../src/search/limits.ts";
+import { batchText } from "../../src/search/batch.ts";
+import type { Batch } from "../../src/search/batch.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 
 export interface KeyFloodOptions extends HostileOptions {
 	/** The number of the first key. */
 	readonly first?: number;
 	readonly keys: number;
-	/** The records in the single page of each key. */
+	/** The records in the single batch of each key. */
 	readonly records: (key: number) => readonly WireRecord[];
 }
 
@@ -21,7 +21,7 @@ export class KeyFlood extends HostilePeer {
 	readonly #options: KeyFloodOptions;
 	readonly #keys = new Map<string, number>();
 	readonly #heads: (readonly [key: string, seq: number, hash: string])[] = [];
-	/** How many pages it has delivered. */
+	/** How many batches it has delivered. */
 	delivered = 0;
 
 	constructor(options: KeyFloodOptions, simulation: SimulationDependencies) {
@@ -31,7 +31,7 @@ export class KeyFlood extends HostilePeer {
 		for (let index = first; index < first + options.keys; index++) {
 			const key = keyOf(`flood ${index}`);
 			this.#keys.set(key, index);
-			this.#heads.push(headOf(key, 1, hashOf(textOf(this.#page(key, index)))));
+			this.#heads.push(headOf(key, 1, hashOf(batchText(this.#batch(key, index)))));
 		}
 		this.begin(options.victims);
 	}
@@ -42,20 +42,20 @@ export class KeyFlood extends HostilePeer {
 			const index = this.#keys.get(key);
 			if (index === undefined || from !== 1) continue;
 			this.delivered++;
-			this.send(link, "RESULT", [this.#page(key, index)]);
+			this.send(link, "RESULT", [this.#batch(key, index)]);
 		}
 	}
 
-	#page(key: string, index: number): Page {
-		const page = { key, seq: 1, prev: "", time: 1_790_000_000, records: this.#options.records(index) };
-		return { ...page, sig: signature(key, textOf(page)) };
+	#batch(key: string, index: number): Batch {
+		const batch = { key, seq: 1, prev: "", time: 1_790_000_000, records: this.#options.records(index) };
+		return { ...batch, sig: signature(key, batchText(batch)) };
 	}
 
 	protected act(): void {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
-			for (let at = 0; at < this.#heads.length; at += HEADS)
-				this.send(link, "HAVE", { heads: this.#heads.slice(at, at + HEADS), forks: [] });
+			for (let at = 0; at < this.#heads.length; at += MAX_HEADS_PER_MESSAGE)
+				this.send(link, "HAVE", { heads: this.#heads.slice(at, at + MAX_HEADS_PER_MESSAGE), forks: [] });
 		}
 	}
 }

@@ -1,8 +1,8 @@
-// Computes the length of a message as a line without serializing it each time. Pages and leases that many nodes forward are measured only once.
+// Computes the length of a message as a line without serializing it each time. Batches and leases that many nodes forward are measured only once.
 import type { Head } from "../../src/search/payloads.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 
-/** The lengths of pages and leases, which the simulated nodes share. */
+/** The lengths of batches and leases, which the simulated nodes share. */
 const measured = new WeakMap<object, number>();
 
 /** The length of the JSON with its newline. All characters are ASCII. */
@@ -35,7 +35,7 @@ function listLength<Item>(items: readonly Item[], length: (item: Item) => number
 	return sum;
 }
 
-/** The length of the JSON of a page or lease. */
+/** The length of the JSON of a batch or lease. */
 export function sharedLength(item: object): number {
 	let length = measured.get(item);
 	if (length === undefined) measured.set(item, (length = JSON.stringify(item).length));

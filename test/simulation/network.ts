@@ -126,7 +126,7 @@ export class Network {
 	}
 
 	/**
-	 * Expects that a shared search is complete, that all nodes have the same correct results, and that their databases have the same pages. A node that
+	 * Expects that a shared search is complete, that all nodes have the same correct results, and that their databases have the same batches. A node that
 	 * lost its database while it was disconnected may have forked its journal, but no other key may be rejected.
 	 */
 	expectSettled(from: number, to: number): void {

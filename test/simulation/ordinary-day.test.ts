@@ -21,6 +21,6 @@ it("nearly all work is useful, and other nodes soon continue the work of a lost 
 	});
 	const mean = (of: (day: Tally) => number): number => days.reduce((sum, day) => sum + of(day), 0) / days.length;
 	expect(mean(({ useful }) => useful)).toBeGreaterThan(0.95);
-	// In leases. The cells of a lost node are free when its lease ends, and are taken in the same order as all others.
+	// In leases. The blocks of a lost node are free when its lease ends, and are taken in the same order as all others.
 	expect(mean(({ longestLeft }) => longestLeft)).toBeLessThan(1.8);
 });

@@ -122,7 +122,7 @@ const PLANTS = {
 					},
 			),
 	},
-	/** A key that delivers no results may hold as many cells as any other. */
+	/** A key that delivers no results may hold as many blocks as any other. */
 	"leases-without-work": {
 		attack: "a key leases every cell without working, with tests of 15 s",
 		plant: () => replace(Leases.prototype, "reserves", () => () => true),

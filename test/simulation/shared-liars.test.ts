@@ -20,9 +20,9 @@ const LONGER = 1 / 0.85;
 /** How long the search takes without a liar, by seed. */
 const without = new Map<number, number>();
 
-/** Measures the share of the leased cells that the liar holds in the last third of the search. */
+/** Measures the share of the leased blocks that the liar holds in the last third of the search. */
 class Share {
-	readonly #looks: { readonly cells: number; readonly ofLiar: number }[] = [];
+	readonly #looks: { readonly blocks: number; readonly ofLiar: number }[] = [];
 
 	constructor({ clock }: SharedNetwork, liar: DaemonTwin, honest: readonly DaemonTwin[]) {
 		const look = (): void => {
@@ -34,18 +34,18 @@ class Share {
 
 	get later(): number {
 		const later = this.#looks.slice((2 * this.#looks.length) / 3);
-		const sumOf = (count: "cells" | "ofLiar"): number => later.reduce((sum, look) => sum + look[count], 0);
-		return sumOf("ofLiar") / sumOf("cells");
+		const sumOf = (count: "blocks" | "ofLiar"): number => later.reduce((sum, look) => sum + look[count], 0);
+		return sumOf("ofLiar") / sumOf("blocks");
 	}
 
 	#look(now: number, { scheduler, journals }: SharedSearch, key: string): void {
 		const held = scheduler.leases
 			.held()
-			.map((lease) => ({ key: lease.key, cells: lease.cells.filter((cell) => scheduler.leases.reserves(now, lease.key, cell)) }));
-		const cells = held.reduce((sum, lease) => sum + lease.cells.length, scheduler.own.lease?.cells.length ?? 0);
+			.map((lease) => ({ key: lease.key, cells: lease.blocks.filter((block) => scheduler.leases.reserves(now, lease.key, block)) }));
+		const blocks = held.reduce((sum, lease) => sum + lease.cells.length, scheduler.own.lease?.cells.length ?? 0);
 		const number = journals.table.find(key)?.number;
 		const ofLiar = held.find((lease) => lease.key === number)?.cells.length ?? 0;
-		this.#looks.push({ cells, ofLiar });
+		this.#looks.push({ blocks, ofLiar });
 	}
 }
 
@@ -55,7 +55,7 @@ interface Lived {
 	readonly network: SharedNetwork;
 	/** The time until the honest nodes had finished the range. */
 	readonly time: number;
-	/** The liar's share of the leased cells; 0 without a liar. */
+	/** The liar's share of the leased blocks; 0 without a liar. */
 	readonly share: number;
 }
 
@@ -122,13 +122,13 @@ describe("one dishonest node among eight honest ones", () => {
 		}
 	});
 
-	it("leases cells and never works on them", () => {
+	it("leases blocks and never works on them", () => {
 		liveWith((liar) => {
 			liar.isIdle = true;
 		}, 0.7 / HONEST);
 	});
 
-	it("announces pages and does not deliver them", () => {
+	it("announces batches and does not deliver them", () => {
 		liveWith((liar) => {
 			liar.withholds = "RESULT";
 		});

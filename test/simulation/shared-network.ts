@@ -87,14 +87,14 @@ export class SharedNetwork {
 		return this.clock.now;
 	}
 
-	/** Expects that all databases have the same pages, and all nodes the same states of exponents. */
+	/** Expects that all databases have the same batches, and all nodes the same states of exponents. */
 	expectAlike(): void {
 		const contents = new Set(this.daemons.map(({ ledger }) => ledger.contents));
 		assert.equal(contents.size, 1, `ledgers differ: ${[...contents].join(" | ")}`);
 		this.expectAgreement();
 	}
 
-	/** Expects that all nodes have the same states of exponents. They may lack pages of untrusted keys. */
+	/** Expects that all nodes have the same states of exponents. They may lack batches of untrusted keys. */
 	expectAgreement(): void {
 		const { from, to } = this.#options;
 		for (const exponent of primesBetween(from, to ?? from)) {

@@ -130,10 +130,10 @@ describe("nodes that search together", () => {
 				network.run(30_000);
 				const [victim] = network.daemons;
 				victim!.down(true);
-				const announced = victim!.ledger.pagesOf(victim!.key).length;
+				const announced = victim!.ledger.batchesOf(victim!.key).length;
 				network.run(40_000);
 				victim!.up();
-				expect(victim!.ledger.pagesOf(victim!.key).length).toBe(announced);
+				expect(victim!.ledger.batchesOf(victim!.key).length).toBe(announced);
 				network.untilSettled(600_000);
 				network.run(40_000);
 				network.expectAlike();
@@ -185,7 +185,7 @@ describe("nodes that search together", () => {
 			});
 	});
 
-	it("restore a lost database, and never use a page number twice", () => {
+	it("restore a lost database, and never use a batch number twice", () => {
 		for (const seed of seeds) {
 			live({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
 				network.start();
@@ -210,7 +210,7 @@ describe("nodes that search together", () => {
 				const peer = new DaemonTwin(old, network);
 				const heard = new Set<string>();
 				peer.onOutput = (output) => {
-					if (output.type === "heard") heard.add(output.message.msg_type);
+					if (output.type === "message-received") heard.add(output.message.msg_type);
 				};
 				peer.up();
 				network.start();

@@ -1,4 +1,4 @@
-// Tests an attacker that takes every cell from the nodes that work on it.
+// Tests an attacker that takes every block from the nodes that work on it.
 import { expect, it } from "vitest";
 import { SharedNetwork } from "./shared-network.ts";
 import { Snatcher } from "./snatcher.ts";
@@ -30,6 +30,6 @@ function tested(isSnatched: boolean): number {
 	return network.tests - before;
 }
 
-it("an attacker that always leases the same cells with a higher weight hardly slows the search down", () => {
+it("an attacker that always leases the same blocks with a higher weight hardly slows the search down", () => {
 	expect(tested(true) / tested(false), `seed ${seed}`).toBeGreaterThan(0.9);
 });

@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
-import { JOURNALS } from "../../src/search/limits.ts";
-import { PAGE_BYTES } from "../../src/search/page.ts";
+import { MAX_JOURNALS } from "../../src/search/limits.ts";
+import { MAX_BATCH_BYTES } from "../../src/search/batch.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 import { primesBetween } from "../search/primes.ts";
 
@@ -33,24 +33,24 @@ describe("a flood of new keys", () => {
 		// A node accepts some 2,000 keys on one link.
 		const keys = 2_000;
 		const floods = Array.from(
-			{ length: (1.2 * JOURNALS) / keys },
+			{ length: (1.2 * MAX_JOURNALS) / keys },
 			(_, index) => new KeyFlood({ port: 6_000 + index, victims, first: index * keys, keys, records }, network),
 		);
 		network.run(60_000);
-		expect(Math.max(...old.map(({ core }) => core.shared!.journals.table.size)), `seed ${seed}`).toBeGreaterThan(0.9 * JOURNALS);
+		expect(Math.max(...old.map(({ core }) => core.shared!.journals.table.size)), `seed ${seed}`).toBeGreaterThan(0.9 * MAX_JOURNALS);
 		newcomer!.up();
 		network.run(60_000);
 		for (const { core } of old) {
 			const { trust } = core.shared!.evidence;
 			expect(trust.isTrusted(core.shared!.journals.table.find(newcomer!.key)?.number ?? -1), `seed ${seed}`).toBe(true);
 			expect(trust.trustedKeys, `seed ${seed}`).toHaveLength(HONEST - 1);
-			expect(core.shared!.journals.table.size).toBeLessThanOrEqual(JOURNALS);
+			expect(core.shared!.journals.table.size).toBeLessThanOrEqual(MAX_JOURNALS);
 		}
 		const given = (): number => floods.reduce((sum, flood) => sum + flood.delivered, 0);
 		const before = given();
 		network.run(30_000);
 		// Deleted journals are not requested again unless they have grown.
-		expect(given() - before, `seed ${seed}`).toBeLessThan(0.1 * JOURNALS);
+		expect(given() - before, `seed ${seed}`).toBeLessThan(0.1 * MAX_JOURNALS);
 	});
 
 	it("that publishes much data fills only the space for untrusted keys, even after a restart", () => {
@@ -58,18 +58,18 @@ describe("a flood of new keys", () => {
 		network.start();
 		network.run(60_000);
 		const [victim] = network.daemons;
-		const records = (key: number) => [[400_009, "X", `${key} `.padEnd(PAGE_BYTES - 400, "x")]] as const;
+		const records = (key: number) => [[400_009, "X", `${key} `.padEnd(MAX_BATCH_BYTES - 400, "x")]] as const;
 		const flood = new KeyFlood({ port: 6_000, victims: [victim!.port], keys: 3_000, records }, network);
 		network.run(60_000);
-		expect(flood.delivered * PAGE_BYTES, `seed ${seed}`).toBeGreaterThan(UNTRUSTED_BYTES);
+		expect(flood.delivered * MAX_BATCH_BYTES, `seed ${seed}`).toBeGreaterThan(UNTRUSTED_BYTES);
 		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(UNTRUSTED_BYTES);
 		victim!.down(true, false);
 		victim!.up();
 		network.run(60_000);
 		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(UNTRUSTED_BYTES);
-		const pages = network.daemons.map(({ ledger }) => network.daemons.map(({ key }) => ledger.pagesOf(key).length));
+		const batches = network.daemons.map(({ ledger }) => network.daemons.map(({ key }) => ledger.batchesOf(key).length));
 		for (const column of [0, 1, 2, 3]) {
-			const counts = pages.map((row) => row[column]!);
+			const counts = batches.map((row) => row[column]!);
 			expect(Math.max(...counts) - Math.min(...counts), `seed ${seed}`).toBeLessThanOrEqual(1);
 		}
 	});
@@ -85,7 +85,7 @@ describe("new keys that publish false results", () => {
 		const network = new SharedNetwork(PACE);
 		const known = (): number =>
 			new Set(
-				network.daemons.flatMap(({ ledger, key }) => ledger.pagesOf(key).flatMap((page) => page.records.map(([exponent]) => exponent))),
+				network.daemons.flatMap(({ ledger, key }) => ledger.batchesOf(key).flatMap((batch) => batch.records.map(([exponent]) => exponent))),
 			).size;
 		network.start();
 		network.run(2 * MINUTE_MS);

@@ -4,9 +4,9 @@ import type { DaemonTwin } from "./daemon-twin.ts";
 import { lineLength, sharedLength } from "./line-length.ts";
 import { refutes } from "./nature.ts";
 import type { Output } from "../../src/node/events.ts";
-import { cellOf } from "../../src/search/grid.ts";
-import { LEASE_SECONDS } from "../../src/search/limits.ts";
-import { recordsOf } from "../../src/search/page.ts";
+import { blockOf } from "../../src/search/blocks.ts";
+import { MIN_LEASE_SECONDS } from "../../src/search/limits.ts";
+import { recordsOf } from "../../src/search/batch.ts";
 
 export interface TallyOptions {
 	readonly from: number;
@@ -33,8 +33,8 @@ export class Tally {
 	capacity = 0;
 	#lookedAt = 0;
 	#fresh = 0;
-	#pageBytes = 0;
-	#pages = 0;
+	#batchBytes = 0;
+	#batches = 0;
 	tests = 0;
 
 	constructor(options: TallyOptions, clock: Clock) {
@@ -68,15 +68,15 @@ export class Tally {
 		return [...this.#bytes].map(([kind, bytes]) => ({ kind, bytes: bytes / this.#fresh / nodes })).sort((a, b) => b.bytes - a.bytes);
 	}
 
-	/** The bytes sent for pages, including announcements and requests, relative to the bytes of the pages themselves. */
+	/** The bytes sent for batches, including announcements and requests, relative to the bytes of the batches themselves. */
 	get overhead(): number {
 		const kinds = ["HAVE", "WANT", "RESULT"];
-		return kinds.reduce((sum, kind) => sum + (this.#bytes.get(kind) ?? 0), 0) / this.#pageBytes;
+		return kinds.reduce((sum, kind) => sum + (this.#bytes.get(kind) ?? 0), 0) / this.#batchBytes;
 	}
 
-	/** The average size of a page. */
-	get bytesAPage(): number {
-		return this.#pageBytes / this.#pages;
+	/** The average size of a batch. */
+	get bytesABatch(): number {
+		return this.#batchBytes / this.#batches;
 	}
 
 	/** Called regularly. Looks for open exponents below a finished one on which no node works. */
@@ -87,13 +87,13 @@ export class Tally {
 		this.#lookedAt = now;
 		this.capacity += up.reduce((sum, daemon) => sum + seconds / daemon.secondsPerTest(this.#options.from), 0);
 		while (this.#lowest < this.#highest && (this.#settledAt.has(this.#lowest) || refutes(this.#lowest))) this.#lowest++;
-		const held = new Set(up.flatMap(({ core }) => core.shared!.scheduler.own.cells));
+		const held = new Set(up.flatMap(({ core }) => core.shared!.scheduler.own.blocks));
 		const left = new Map<number, number>();
 		for (let exponent = this.#lowest; exponent < this.#highest; exponent++) {
-			if (this.#settledAt.has(exponent) || held.has(cellOf(exponent).start) || refutes(exponent)) continue;
+			if (this.#settledAt.has(exponent) || held.has(blockOf(exponent).start) || refutes(exponent)) continue;
 			const since = this.#leftSince.get(exponent) ?? now;
 			left.set(exponent, since);
-			this.longestLeft = Math.max(this.longestLeft, (now - since) / (LEASE_SECONDS * 1_000));
+			this.longestLeft = Math.max(this.longestLeft, (now - since) / (MIN_LEASE_SECONDS * 1_000));
 		}
 		this.#leftSince = left;
 	}
@@ -110,7 +110,7 @@ export class Tally {
 			oldest = Math.max(oldest, (at ?? now) - firstAbove);
 			firstAbove = Math.min(firstAbove, at ?? Number.POSITIVE_INFINITY);
 		}
-		return oldest / (LEASE_SECONDS * 1_000);
+		return oldest / (MIN_LEASE_SECONDS * 1_000);
 	}
 
 	get #counts(): boolean {
@@ -127,12 +127,12 @@ export class Tally {
 	}
 
 	#output(output: Output): void {
-		if (output.type !== "keep") return;
-		for (const { page } of output.kept.pages ?? []) {
+		if (output.type !== "store") return;
+		for (const { batch } of output.change.batches ?? []) {
 			if (!output.isDurable && this.#counts) {
-				this.#pageBytes += sharedLength(page);
-				this.#pages++;
-			} else if (output.isDurable) for (const { exponent } of recordsOf(page)) this.#settled(exponent);
+				this.#batchBytes += sharedLength(batch);
+				this.#batches++;
+			} else if (output.isDurable) for (const { exponent } of recordsOf(batch)) this.#settled(exponent);
 		}
 	}
 

@@ -1,4 +1,4 @@
-// A hostile peer that finds no primes, but signs each find that it receives with its own low id, again and again. It may also lease cells.
+// A hostile peer that finds no primes, but signs each find that it receives with its own low id, again and again. It may also lease blocks.
 import { keyOf, signature } from "./crypto-twin.ts";
 import type { SimulationDependencies } from "./daemon-twin.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -6,15 +6,15 @@ import type { LinkOpened } from "../../src/protocol/events.ts";
 import { primeText } from "../../src/protocol/messages/kinds.ts";
 import { parseMessage, type Received } from "../../src/protocol/messages/parse.ts";
 import { leaseText } from "../../src/search/payloads.ts";
-import { LEASE_SECONDS } from "../../src/search/limits.ts";
+import { MIN_LEASE_SECONDS } from "../../src/search/limits.ts";
 
 /** If it leases the exponent, it claims the find this much later, when others know of the lease. */
 const LEASE_FIRST_MS = 200;
 
 /** The port has to be lower than those of honest nodes. */
 export interface ThiefOptions extends HostileOptions {
-	/** The cells that it leases without testing anything, given the finds that it has received; default: none. */
-	readonly cells?: (finds: ReadonlySet<number>) => readonly number[];
+	/** The blocks that it leases without testing anything, given the finds that it has received; default: none. */
+	readonly blocks?: (finds: ReadonlySet<number>) => readonly number[];
 	/** The key that signs its claims; default: one without a journal. */
 	readonly key?: string;
 }
@@ -48,13 +48,13 @@ export class Thief extends HostilePeer {
 	}
 
 	protected act(): void {
-		const cells = (this.#options.cells?.(this.#finds) ?? []).toSorted((one, other) => one - other);
-		const lease = { key: this.key, number: this.nextId(), cells, seconds: LEASE_SECONDS };
+		const blocks = (this.#options.blocks?.(this.#finds) ?? []).toSorted((one, other) => one - other);
+		const lease = { key: this.key, number: this.nextId(), cells: blocks, seconds: MIN_LEASE_SECONDS };
 		const largest = Math.max(...this.#finds);
 		for (const link of this.links) {
 			this.send(link, "PING", null);
-			if (cells.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
-			if (this.#finds.size > 0) this.simulation.clock.in(cells.length > 0 ? LEASE_FIRST_MS : 0, () => this.#claim(link, largest));
+			if (blocks.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
+			if (this.#finds.size > 0) this.simulation.clock.in(blocks.length > 0 ? LEASE_FIRST_MS : 0, () => this.#claim(link, largest));
 		}
 	}
 

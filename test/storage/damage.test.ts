@@ -7,17 +7,17 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LedgerError } from "../../src/storage/ledger.ts";
 import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
-import type { HashedPage } from "../../src/search/page.ts";
+import type { HashedBatch } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { seeded } from "../engine/reference.ts";
 import { isLong } from "../long.ts";
-import { JournalMaker, leaseOf, pagesOf } from "./journal-maker.ts";
+import { JournalMaker, leaseOf, batchesOf } from "./journal-maker.ts";
 
 const ROUNDS = isLong ? 40 : 8;
 
 interface Filled {
 	readonly key: string;
-	readonly pages: readonly HashedPage[];
+	readonly batches: readonly HashedBatch[];
 }
 
 describe("a damaged database", () => {
@@ -37,26 +37,26 @@ describe("a damaged database", () => {
 	/** Creates a database with a signed log of 40 blocks, and closes it. */
 	async function fill(): Promise<Filled> {
 		const maker = new JournalMaker();
-		const pages = maker.pages(40, 30);
+		const batches = maker.batches(40, 30);
 		const ledger = await open();
-		await ledger.keep({ pages });
+		await ledger.keep({ batches });
 		await ledger.close();
-		return { key: maker.key, pages };
+		return { key: maker.key, batches };
 	}
 
 	/** Checks that a new database replaces it, contains this many of its blocks, and can be written to. */
-	async function expectNew({ key, pages }: Filled, expected: number | "some"): Promise<void> {
+	async function expectNew({ key, batches }: Filled, expected: number | "some"): Promise<void> {
 		const ledger = await open();
 		const kept = expected === "some" ? (ledger.remembered.journals[0]?.seq ?? 0) : expected;
 		if (expected === "some") expect(kept).toBeGreaterThan(0);
-		const journals = kept === 0 ? [] : [{ key, seq: kept, hash: pages[kept - 1]!.hash }];
+		const journals = kept === 0 ? [] : [{ key, seq: kept, hash: batches[kept - 1]!.hash }];
 		expect(ledger.remembered).toMatchObject({ journals, lease: null });
-		expect(await pagesOf(ledger, key)).toEqual(pages.slice(0, kept).map(({ page }) => page));
-		const withPages = kept === 0 ? "" : ` with the ${kept} pages that could be read`;
+		expect(await batchesOf(ledger, key)).toEqual(batches.slice(0, kept).map(({ batch }) => batch));
+		const withBatches = kept === 0 ? "" : ` with the ${kept} pages that could be read`;
 		expect(reports).toEqual([
-			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one begun${withPages}$`)),
+			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one begun${withBatches}$`)),
 		]);
-		await ledger.keep({ lease: leaseOf(1), pages: pages.slice(kept) });
+		await ledger.keep({ lease: leaseOf(1), batches: batches.slice(kept) });
 		await ledger.close();
 		const again = await open();
 		expect(again.remembered).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
@@ -101,10 +101,10 @@ describe("a damaged database", () => {
 		const database = new DatabaseSync(path);
 		const { key } = filled;
 		const index = "SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
-		const { rootpage, bytes: pageBytes } = database.prepare(index).get()!;
+		const { rootpage, bytes: batchBytes } = database.prepare(index).get()!;
 		database.close();
 		const bytes = await readFile(path);
-		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(pageBytes)));
+		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(batchBytes)));
 		await writeFile(path, bytes);
 		await expectNew(filled, 40);
 	});
@@ -134,7 +134,7 @@ describe("a damaged database", () => {
 	});
 
 	it("is not considered damaged if a user has added indexes, views, tables, columns or values", async () => {
-		const { key, pages } = await fill();
+		const { key, batches } = await fill();
 		const database = new DatabaseSync(path);
 		database.exec(`
 			CREATE INDEX mine ON pages (high);
@@ -148,7 +148,7 @@ describe("a damaged database", () => {
 		database.close();
 		const ledger = await open();
 		expect(ledger.remembered).toMatchObject({ journals: [{ key, seq: 40 }] });
-		expect(await pagesOf(ledger, key)).toEqual(pages.map(({ page }) => page));
+		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
 		await ledger.keep({ lease: leaseOf(1) });
 		await ledger.close();
 		expect(reports).toEqual([]);
@@ -167,24 +167,24 @@ describe("a damaged database", () => {
 
 	it("is recognised when a block with a wrong bit is read, and moved aside at the next start", async () => {
 		const filled = await fill();
-		const { key, pages } = filled;
+		const { key, batches } = filled;
 		const bytes = await readFile(path);
 		// The changed character belongs to a residue, so that the text is still valid JSON and hexadecimal.
-		const at = bytes.indexOf(pages[20]!.page.records[15]![2] as string);
+		const at = bytes.indexOf(batches[20]!.batch.records[15]![2] as string);
 		bytes[at] = bytes[at] === 0x30 ? 0x31 : 0x30;
 		await writeFile(path, bytes);
 		const ledger = await open();
 		expect(reports).toEqual([]);
 		const damage = { name: "LedgerError", code: "damaged", message: expect.stringContaining(`page 21 of ${key}`) };
 		await expect(ledger.records(() => undefined)).rejects.toMatchObject(damage);
-		expect(await pagesOf(ledger, key, 1, 20)).toHaveLength(20);
-		await expect(pagesOf(ledger, key, 15)).rejects.toMatchObject(damage);
+		expect(await batchesOf(ledger, key, 1, 20)).toHaveLength(20);
+		await expect(batchesOf(ledger, key, 15)).rejects.toMatchObject(damage);
 		await ledger.close();
 		await expectNew(filled, 20);
 	});
 
 	it("never returns wrong data and never causes an unexpected error, whatever bytes change", async () => {
-		const { key, pages } = await fill();
+		const { key, batches } = await fill();
 		const good = await readFile(path);
 		const seed = Date.now() % 1_000_000;
 		const random = seeded(seed);
@@ -194,28 +194,28 @@ describe("a damaged database", () => {
 			const bytes = Buffer.from(good);
 			for (let change = 0; change <= round % 4; change++) bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
 			await writeFile(path, bytes);
-			outcomes[await read(key, pages, `seed ${seed}, round ${round}`)]++;
+			outcomes[await read(key, batches, `seed ${seed}, round ${round}`)]++;
 		}
 		expect(outcomes.good + outcomes.moved + outcomes.damaged).toBe(ROUNDS);
 		expect(outcomes.damaged + outcomes.moved, `seed ${seed}`).toBeGreaterThan(0);
 	});
 
-	async function read(key: string, pages: readonly HashedPage[], hint: string): Promise<"good" | "moved" | "damaged"> {
+	async function read(key: string, batches: readonly HashedBatch[], hint: string): Promise<"good" | "moved" | "damaged"> {
 		let ledger: Ledger | undefined;
 		try {
 			ledger = await open();
 			const { journals } = ledger.remembered;
 			if ((await aside()).length > 0) {
 				const kept = journals[0]?.seq ?? 0;
-				expect(await pagesOf(ledger, key), hint).toEqual(pages.slice(0, kept).map(({ page }) => page));
+				expect(await batchesOf(ledger, key), hint).toEqual(batches.slice(0, kept).map(({ batch }) => batch));
 				return "moved";
 			}
-			expect(journals, hint).toMatchObject([{ key, seq: 40, hash: pages.at(-1)?.hash }]);
+			expect(journals, hint).toMatchObject([{ key, seq: 40, hash: batches.at(-1)?.hash }]);
 			const exponents: number[] = [];
-			await ledger.records((batch) => exponents.push(...batch.rows.filter((_, at) => at % PACKED_NUMBERS === 1)));
-			expect(exponents, hint).toEqual(pages.flatMap(({ page }) => page.records.map(([exponent]) => exponent)));
-			const found = await pagesOf(ledger, key);
-			expect(found, hint).toEqual(pages.map(({ page }) => page));
+			await ledger.records((chunk) => exponents.push(...chunk.rows.filter((_, at) => at % PACKED_NUMBERS === 1)));
+			expect(exponents, hint).toEqual(batches.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent)));
+			const found = await batchesOf(ledger, key);
+			expect(found, hint).toEqual(batches.map(({ batch }) => batch));
 			return "good";
 		} catch (error) {
 			if (!(error instanceof LedgerError)) throw error;

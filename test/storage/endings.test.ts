@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openLedger } from "../../src/storage/open-ledger.ts";
-import { textOf } from "../../src/search/page.ts";
+import { batchText } from "../../src/search/batch.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { seeded } from "../engine/reference.ts";
 import { isLong } from "../long.ts";
 import { Child } from "./child.ts";
-import { leaseOf, pagesOf } from "./journal-maker.ts";
+import { leaseOf, batchesOf } from "./journal-maker.ts";
 
 const KILLS = isLong ? 20 : 4;
 const LONGEST_LIFE_MS = 300;
@@ -33,11 +33,11 @@ describe("a database whose process ends", () => {
 		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
 		const hashes = new Map<string, string[]>();
 		for (const { key, seq } of ledger.remembered.journals) {
-			const pages = await pagesOf(ledger, key, 1, seq + 1);
-			expect(pages.map((page) => page.seq)).toEqual(Array.from({ length: seq }, (_, at) => at + 1));
+			const batches = await batchesOf(ledger, key, 1, seq + 1);
+			expect(batches.map((batch) => batch.seq)).toEqual(Array.from({ length: seq }, (_, at) => at + 1));
 			hashes.set(
 				key,
-				pages.map((page) => hashText(textOf(page))),
+				batches.map((batch) => hashText(batchText(batch))),
 			);
 		}
 		for (const line of acknowledged) {
@@ -73,7 +73,7 @@ describe("a database whose process ends", () => {
 		const kept = ledger.keep({ primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }] });
 		await expect(kept).rejects.toThrow("cannot store TEXT value");
 		await expect(ledger.keep({ lease: leaseOf(2) })).rejects.toThrow("cannot store TEXT value");
-		await expect(pagesOf(ledger, "key")).rejects.toThrow("cannot store TEXT value");
+		await expect(batchesOf(ledger, "key")).rejects.toThrow("cannot store TEXT value");
 		await ledger.close();
 		expect(await expectKept([])).toBe(1);
 	});

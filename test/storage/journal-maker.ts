@@ -1,9 +1,9 @@
 // Creates signed logs for tests, and reads them back. Their blocks are chained and signed like real ones, and their results are derived from a seed.
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { type HashedPage, type Page, textOf } from "../../src/search/page.ts";
+import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import type { WireRecord } from "../../src/search/record.ts";
-import type { RememberedLease } from "../../src/search/shared/events.ts";
+import type { StoredLease } from "../../src/search/shared/events.ts";
 import type { Ledger } from "../../src/storage/open-ledger.ts";
 
 export class JournalMaker {
@@ -19,35 +19,35 @@ export class JournalMaker {
 	}
 
 	/** Returns the next block. */
-	page(records: readonly WireRecord[]): HashedPage {
+	batch(records: readonly WireRecord[]): HashedBatch {
 		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time: 1_800_000_000 + this.#seq, records };
-		const text = textOf(unsigned);
+		const text = batchText(unsigned);
 		this.#hash = createHash("sha256").update(text).digest("base64url");
-		return { page: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") }, hash: this.#hash };
+		return { batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") }, hash: this.#hash };
 	}
 
 	/** Returns this number of blocks, each with this number of residues, for ascending exponents. */
-	pages(count: number, recordsEach = 3): HashedPage[] {
+	batches(count: number, recordsEach = 3): HashedBatch[] {
 		return Array.from({ length: count }, () => {
 			const first = 1_000 * (this.#seq + 1);
-			return this.page(Array.from({ length: recordsEach }, (_, at) => residue(first + at)));
+			return this.batch(Array.from({ length: recordsEach }, (_, at) => residue(first + at)));
 		});
 	}
 }
 
 /** Returns the blocks of a signed log from a number on. */
-export async function pagesOf(ledger: Ledger, key: string, from = 1, count = 1_000): Promise<Page[]> {
-	const found: Page[] = [];
+export async function batchesOf(ledger: Ledger, key: string, from = 1, count = 1_000): Promise<Batch[]> {
+	const found: Batch[] = [];
 	for (let wants: readonly Want[] = [[key, from, count]]; wants.length > 0;) {
-		const { pages, left } = await ledger.pages(wants);
-		found.push(...pages);
+		const { batches, remaining: left } = await ledger.batches(wants);
+		found.push(...batches);
 		wants = left;
 	}
 	return found;
 }
 
 /** Returns a lease that differs from others by its number. */
-export function leaseOf(number: number): RememberedLease {
+export function leaseOf(number: number): StoredLease {
 	return { number, cells: [], until: 0 };
 }
 

@@ -6,9 +6,9 @@ const ledger = await openLedger({ folder: process.argv[2] ?? "", onReport: (line
 const makers = [new JournalMaker(), new JournalMaker()];
 
 async function keep(at: number): Promise<void> {
-	const pages = makers.flatMap((maker) => maker.pages(1, at % 7 === 0 ? 400 : 5));
-	await ledger.keep({ pages, lease: leaseOf(at) }, { durable: at % 3 > 0 });
-	for (const { page, hash } of pages) console.log(`kept ${page.key} ${page.seq} ${hash}`);
+	const batches = makers.flatMap((maker) => maker.batches(1, at % 7 === 0 ? 400 : 5));
+	await ledger.keep({ batches, lease: leaseOf(at) }, { durable: at % 3 > 0 });
+	for (const { batch, hash } of batches) console.log(`kept ${batch.key} ${batch.seq} ${hash}`);
 	console.log(`lease ${at}`);
 }
 

@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
-import { type HashedPage, textOf } from "../../src/search/page.ts";
+import { type HashedBatch, batchText } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS, type WireRecord } from "../../src/search/record.ts";
-import { PAGES_WANTED } from "../../src/search/limits.ts";
+import { MAX_BATCHES_PER_WANT } from "../../src/search/limits.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
-import { JournalMaker, leaseOf, pagesOf, residue } from "./journal-maker.ts";
+import { JournalMaker, leaseOf, batchesOf, residue } from "./journal-maker.ts";
 
 let hasThread = true;
 const open = (folder: string): Promise<Ledger> => openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread });
@@ -32,7 +32,8 @@ async function allRecords(ledger: Ledger): Promise<(readonly (string | number)[]
 }
 
 /** The total size of the signed texts. */
-const bytesOf = (pages: readonly HashedPage[]): number => pages.reduce((sum, { page }) => sum + Buffer.byteLength(textOf(page)), 0);
+const bytesOf = (batches: readonly HashedBatch[]): number =>
+	batches.reduce((sum, { batch }) => sum + Buffer.byteLength(batchText(batch)), 0);
 
 describe.each([true, false])("the node database, in a separate thread: %s", (isThread) => {
 	let folder = "";
@@ -65,7 +66,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("returns the finders of primes with the results, also for blocks that contain nothing else", async () => {
 		const keys = ["k".repeat(43), "l".repeat(43)];
-		await ledger.keep({ pages: [new JournalMaker().page([[31, "C", ...keys]])] });
+		await ledger.keep({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
 		ledger = await reopen(ledger, folder);
 		const found: unknown[] = [];
 		await ledger.records(({ finders }) => found.push(...finders));
@@ -74,8 +75,8 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("returns everything that was stored", async () => {
 		const maker = new JournalMaker();
-		const pages = maker.pages(3);
-		const twice = [1, 2].map((time) => ({ ...pages[0]!.page, time })) as never;
+		const batches = maker.batches(3);
+		const twice = [1, 2].map((time) => ({ ...batches[0]!.batch, time })) as never;
 		const lease = { number: 3, cells: [31, 61], until: 1_800_000_000.5, from: 2 };
 		const primes = [
 			{ exponent: 31, finder: 5002, message: { msg_type: "PRIME", data: 31 }, isTested: true },
@@ -86,18 +87,18 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			{ address: "127.0.0.1:5003", id: 5003 },
 		];
 		const values = { lease, primes, peers, standing: { known: ["a"], wrong: ["b"] }, unwritten: [residue(31)], givenUpKey: "c" };
-		const forks = [{ key: maker.key, pages: twice }];
-		await ledger.keep({ pages, forks, ...values });
+		const forks = [{ key: maker.key, batches: twice }];
+		await ledger.keep({ batches, forks, ...values });
 		ledger = await reopen(ledger, folder);
-		const [, , last] = pages;
-		const bytes = bytesOf(pages) + Buffer.byteLength(JSON.stringify(twice));
+		const [, , last] = batches;
+		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(twice));
 		expect(ledger.remembered).toEqual({
 			journals: [{ key: maker.key, seq: 3, hash: last?.hash, bytes }],
 			forks,
 			lostKey: "",
 			...values,
 		});
-		expect(await pagesOf(ledger, maker.key)).toEqual(pages.map(({ page }) => page));
+		expect(await batchesOf(ledger, maker.key)).toEqual(batches.map(({ batch }) => batch));
 	});
 
 	it("changes only what a batch contains, and replaces older values", async () => {
@@ -105,7 +106,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const unwritten = [residue(31)];
 		await ledger.keep({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
 		await ledger.keep({});
-		await ledger.keep({ primes: [{ ...first, finder: 5001 }], isJournalWhole: true });
+		await ledger.keep({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
 		ledger = await reopen(ledger, folder);
 		const changed = { lease: leaseOf(1), primes: [{ finder: 5001 }], peers: [{ address: "a:1" }], unwritten, givenUpKey: "" };
 		expect(ledger.remembered).toMatchObject(changed);
@@ -117,12 +118,12 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("performs all calls in order", async () => {
 		const maker = new JournalMaker();
 		const resolved: number[] = [];
-		const keeps = maker.pages(50).map(async (page, at) => {
-			await ledger.keep({ pages: [page], lease: leaseOf(at) }, { durable: at % 3 === 0 });
+		const keeps = maker.batches(50).map(async (batch, at) => {
+			await ledger.keep({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
 			resolved.push(at);
 		});
 		// This is the last call, so it resolves after all others.
-		expect(await pagesOf(ledger, maker.key)).toHaveLength(50);
+		expect(await batchesOf(ledger, maker.key)).toHaveLength(50);
 		await Promise.all(keeps);
 		expect(resolved).toEqual(Array.from({ length: 50 }, (_, at) => at));
 		ledger = await reopen(ledger, folder);
@@ -131,27 +132,27 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("accepts a block that it has already, and keeps the first of two blocks with the same number", async () => {
 		const maker = new JournalMaker();
-		const [first, second] = maker.pages(2);
-		await ledger.keep({ pages: [first!, second!] });
-		const other = { ...first!, page: { ...first!.page, time: 1 } };
-		await ledger.keep({ pages: [other, first!, second!] });
-		expect(await pagesOf(ledger, maker.key)).toEqual([first!.page, second!.page]);
+		const [first, second] = maker.batches(2);
+		await ledger.keep({ batches: [first!, second!] });
+		const other = { ...first!, batch: { ...first!.batch, time: 1 } };
+		await ledger.keep({ batches: [other, first!, second!] });
+		expect(await batchesOf(ledger, maker.key)).toEqual([first!.batch, second!.batch]);
 		ledger = await reopen(ledger, folder);
 		expect(ledger.remembered.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
 	});
 
 	it("refuses a batch with a block whose predecessor is missing, and nothing else", async () => {
 		const maker = new JournalMaker();
-		const [first, second, third] = maker.pages(3);
+		const [first, second, third] = maker.batches(3);
 		const keeps = [
-			ledger.keep({ pages: [first!] }),
-			ledger.keep({ pages: [third!], lease: leaseOf(1) }),
+			ledger.keep({ batches: [first!] }),
+			ledger.keep({ batches: [third!], lease: leaseOf(1) }),
 			ledger.keep({ givenUpKey: "kept" }),
 		];
 		const outcomes = await Promise.allSettled(keeps);
 		expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
 		expect(outcomes[1]).toMatchObject({ reason: { name: "LedgerError", code: "gap" } });
-		await ledger.keep({ pages: [second!, third!] });
+		await ledger.keep({ batches: [second!, third!] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.remembered).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
 		expect(ledger.remembered.givenUpKey).toBe("kept");
@@ -159,43 +160,43 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("returns the wanted blocks in parts that fit into a message, each once and in order", async () => {
 		const makers = [1, 500, 300].map((recordsEach) => ({ maker: new JournalMaker(), recordsEach }));
-		const pages = makers.flatMap(({ maker, recordsEach }) => maker.pages(PAGES_WANTED, recordsEach));
-		await ledger.keep({ pages });
+		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
+		await ledger.keep({ batches });
 		const sigs: string[] = [];
-		for (let left: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, PAGES_WANTED]); left.length > 0;) {
-			const answer = await ledger.pages(left);
-			expect(answer.pages.length).toBeGreaterThan(0);
-			expect(JSON.stringify(answer.pages).length).toBeLessThan(DEFAULT_LIMITS.lineLimitBytes);
-			expect(answer.bytes).toBe(answer.pages.reduce((sum, page) => sum + Buffer.byteLength(textOf(page)), 0));
-			sigs.push(...answer.pages.map(({ sig }) => sig));
-			({ left } = answer);
+		for (let left: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]); left.length > 0;) {
+			const answer = await ledger.batches(left);
+			expect(answer.batches.length).toBeGreaterThan(0);
+			expect(JSON.stringify(answer.batches).length).toBeLessThan(DEFAULT_LIMITS.lineLimitBytes);
+			expect(answer.bytes).toBe(answer.batches.reduce((sum, batch) => sum + Buffer.byteLength(batchText(batch)), 0));
+			sigs.push(...answer.batches.map(({ sig }) => sig));
+			({ remaining: left } = answer);
 		}
-		expect(sigs).toEqual(pages.map(({ page }) => page.sig));
+		expect(sigs).toEqual(batches.map(({ batch }) => batch.sig));
 		const { key } = makers[0]!.maker;
-		expect((await pagesOf(ledger, key, 6)).map(({ seq }) => seq)).toEqual([6, 7, 8]);
-		expect(await pagesOf(ledger, key, 9)).toEqual([]);
-		expect(await pagesOf(ledger, new JournalMaker().key)).toEqual([]);
+		expect((await batchesOf(ledger, key, 6)).map(({ seq }) => seq)).toEqual([6, 7, 8]);
+		expect(await batchesOf(ledger, key, 9)).toEqual([]);
+		expect(await batchesOf(ledger, new JournalMaker().key)).toEqual([]);
 	});
 
 	it("streams the results that existed when it was opened, each once and with its signed log", async () => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
-		const pages = makers.map((maker, at) => maker.pages(7, 400 + at));
-		await ledger.keep({ pages: pages.flat() });
+		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
+		await ledger.keep({ batches: batches.flat() });
 		const special: WireRecord[] = [
 			[67, "F", "193707721"],
 			[89, "X", "a kind of later days"],
 			[279_999_999, "R", "FFFFFFFFFFFFFFFF", 279_999_998],
 			[89, "L", "0000000000000000", 7],
 		];
-		await ledger.keep({ pages: [makers[1]!.page(special)] });
+		await ledger.keep({ batches: [makers[1]!.batch(special)] });
 		ledger = await reopen(ledger, folder);
-		await ledger.keep({ pages: makers[0]!.pages(5) });
+		await ledger.keep({ batches: makers[0]!.batches(5) });
 		const found = await allRecords(ledger);
 		expect(found).toHaveLength(7 * (400 + 401 + 402) + 3);
 		const keyOf = (place: number) => ledger.remembered.journals[place]?.key;
 		for (const [at, maker] of makers.entries()) {
 			const exponents = found.filter(([place]) => keyOf(place as number) === maker.key).map(([, exponent]) => exponent);
-			const made = pages[at]!.flatMap(({ page }) => page.records.map(([exponent]) => exponent));
+			const made = batches[at]!.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent));
 			expect(exponents.slice(0, made.length)).toEqual(made);
 		}
 		const place = ledger.remembered.journals.findIndex(({ key }) => key === makers[1]!.key);
@@ -208,25 +209,25 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("deletes the data of dropped keys, which can be stored again later", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
-		const pages = one.pages(3);
-		const fork = { key: one.key, pages: [pages[0]!.page, pages[0]!.page] } as const;
-		await ledger.keep({ pages: [...pages, ...other.pages(2)], forks: [fork] });
+		const batches = one.batches(3);
+		const fork = { key: one.key, batches: [batches[0]!.batch, batches[0]!.batch] } as const;
+		await ledger.keep({ batches: [...batches, ...other.batches(2)], forks: [fork] });
 		// The blocks are deleted, but the evidence against the key stays.
 		await ledger.keep({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.remembered.journals.map(({ key }) => key)).toEqual([other.key]);
 		expect(ledger.remembered.forks).toEqual([fork]);
 		await ledger.keep({ dropKeys: [one.key] });
-		await ledger.keep({ pages: pages.slice(0, 1) });
+		await ledger.keep({ batches: batches.slice(0, 1) });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.remembered.forks).toEqual([]);
-		expect(ledger.remembered.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(pages.slice(0, 1)));
-		expect(await pagesOf(ledger, one.key)).toEqual([pages[0]!.page]);
+		expect(ledger.remembered.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
+		expect(await batchesOf(ledger, one.key)).toEqual([batches[0]!.batch]);
 	});
 
 	it("can be closed repeatedly, completes earlier calls, and refuses later ones", async () => {
 		const maker = new JournalMaker();
-		const kept = ledger.keep({ pages: maker.pages(5) }, { durable: false });
+		const kept = ledger.keep({ batches: maker.batches(5) }, { durable: false });
 		await Promise.all([ledger.close(), ledger.close()]);
 		await ledger.close();
 		await kept;

@@ -18,16 +18,16 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 /** Starts the node. Returns whether it has to ask its peers. during: what happens while it runs. */
-async function isDoubtful(during: (ledger: Ledger) => Promise<void> = async () => {}): Promise<boolean> {
+async function needsRecovery(during: (ledger: Ledger) => Promise<void> = async () => {}): Promise<boolean> {
 	const ledger = await openLedger({ folder, onReport: () => {} });
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
 	await during(ledger);
 	await ledger.close();
-	return rememberedBy(ledger, publicKey).search!.isDoubtful;
+	return rememberedBy(ledger, publicKey).search!.needsRecovery;
 }
 
 it("a node that was stopped before its first block signs one at its next start", async () => {
-	expect([await isDoubtful(), await isDoubtful(), await isDoubtful()]).toEqual([false, false, false]);
+	expect([await needsRecovery(), await needsRecovery(), await needsRecovery()]).toEqual([false, false, false]);
 });
 
 it.each([
@@ -35,26 +35,26 @@ it.each([
 	["cut off", () => truncate(path, 100)],
 	["emptied", () => truncate(path, 0)],
 ])("a node whose database was %s asks first, at each start until it gets an answer", async (_how, lose) => {
-	await isDoubtful();
+	await needsRecovery();
 	await lose();
 	// Blocks of others say nothing about the node's own log.
-	const hearOfOthers = (ledger: Ledger): Promise<void> => ledger.keep({ pages: new JournalMaker().pages(2) });
-	expect(await isDoubtful(hearOfOthers)).toBe(true);
-	const answered = (ledger: Ledger): Promise<void> => ledger.keep({ isJournalWhole: true }, { durable: false });
-	expect(await isDoubtful(answered)).toBe(true);
-	expect(await isDoubtful()).toBe(false);
+	const hearOfOthers = (ledger: Ledger): Promise<void> => ledger.keep({ batches: new JournalMaker().batches(2) });
+	expect(await needsRecovery(hearOfOthers)).toBe(true);
+	const answered = (ledger: Ledger): Promise<void> => ledger.keep({ isJournalRecovered: true }, { durable: false });
+	expect(await needsRecovery(answered)).toBe(true);
+	expect(await needsRecovery()).toBe(false);
 });
 
 it("a database with which an older version replaced a damaged one also makes the node ask", async () => {
-	await isDoubtful();
+	await needsRecovery();
 	const database = new DatabaseSync(`${path}.damaged-2026-11-02T101112.131Z`);
 	database.close();
-	expect(await isDoubtful()).toBe(true);
+	expect(await needsRecovery()).toBe(true);
 });
 
 it("a node with a new key need not ask", async () => {
-	await isDoubtful();
+	await needsRecovery();
 	await rm(path);
 	await rename(join(folder, "identity.pem"), join(folder, "identity.pem.old"));
-	expect(await isDoubtful()).toBe(false);
+	expect(await needsRecovery()).toBe(false);
 });

@@ -23,27 +23,27 @@ describe("a reader of a node database", () => {
 	it("streams all blocks while a daemon writes, including new ones", async () => {
 		const writer = await open();
 		const maker = new JournalMaker();
-		const pages = maker.pages(100);
-		await writer.keep({ pages });
+		const batches = maker.batches(100);
+		await writer.keep({ batches });
 		const reader = new LedgerReader(folder);
 		const found = [];
-		for (const page of reader.pages()) {
-			if (found.length === 10) await writer.keep({ pages: maker.pages(100) });
-			found.push(page);
+		for (const batch of reader.batches()) {
+			if (found.length === 10) await writer.keep({ batches: maker.batches(100) });
+			found.push(batch);
 		}
 		reader.close();
 		reader.close();
 		expect(found).toHaveLength(200);
-		expect(found.slice(0, 100)).toEqual(pages.map(({ page }) => page));
+		expect(found.slice(0, 100)).toEqual(batches.map(({ batch }) => batch));
 	});
 
 	it("reads a closed database, and returns only the blocks of a range and a key", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const writer = await open();
-		await writer.keep({ pages: [one.page([residue(500), residue(100)]), other.page([residue(300)]), one.page([residue(700)])] });
+		await writer.keep({ batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])] });
 		await writer.close();
 		const reader = new LedgerReader(folder);
-		const first = (range: Parameters<typeof reader.pages>[0]) => [...reader.pages(range)].map(({ records }) => records[0]?.[0]);
+		const first = (range: Parameters<typeof reader.batches>[0]) => [...reader.batches(range)].map(({ records }) => records[0]?.[0]);
 		expect(first({})).toEqual([500, 300, 700]);
 		expect(first({ from: 100, to: 100 })).toEqual([500]);
 		expect(first({ from: 301 })).toEqual([500, 700]);

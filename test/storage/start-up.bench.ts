@@ -9,16 +9,16 @@ import { JournalMaker } from "./journal-maker.ts";
 
 const MIB = 1_048_576;
 const SHAPES = [
-	{ journals: 20, pages: 2_000, recordsEach: 500 },
-	{ journals: 1_000, pages: 100_000, recordsEach: 10 },
+	{ journals: 20, batches: 2_000, recordsEach: 500 },
+	{ journals: 1_000, batches: 100_000, recordsEach: 10 },
 ];
 
 const onReport = (line: string): void => console.log(line);
 
-async function fill(folder: string, { journals, pages, recordsEach }: (typeof SHAPES)[number]): Promise<void> {
+async function fill(folder: string, { journals, batches, recordsEach }: (typeof SHAPES)[number]): Promise<void> {
 	const ledger = await openLedger({ folder, onReport });
 	for (let made = 0; made < journals; made++)
-		await ledger.keep({ pages: new JournalMaker().pages(pages / journals, recordsEach) }, { durable: false });
+		await ledger.keep({ batches: new JournalMaker().batches(batches / journals, recordsEach) }, { durable: false });
 	await ledger.close();
 }
 
@@ -28,9 +28,9 @@ async function measure(folder: string): Promise<void> {
 	const ledger = await openLedger({ folder, onReport });
 	const opened = performance.now();
 	let [records, longest] = [0, 0];
-	await ledger.records((batch) => {
+	await ledger.records((chunk) => {
 		const before = performance.now();
-		for (let at = 1; at < batch.rows.length; at += PACKED_NUMBERS) if (batch.rows[at]! > 0) records++;
+		for (let at = 1; at < chunk.rows.length; at += PACKED_NUMBERS) if (chunk.rows[at]! > 0) records++;
 		longest = Math.max(longest, performance.now() - before);
 	});
 	const end = performance.now();
@@ -50,7 +50,7 @@ else
 		const folder = mkdtempSync(join(tmpdir(), "ledger-"));
 		await fill(folder, shape);
 		const { size } = statSync(join(folder, "ledger.sqlite"));
-		console.log(`${shape.pages} pages of ${shape.recordsEach} in ${shape.journals} journals, ${Math.round(size / MIB)} MiB`);
+		console.log(`${shape.batches} pages of ${shape.recordsEach} in ${shape.journals} journals, ${Math.round(size / MIB)} MiB`);
 		for (let run = 0; run < 3; run++) spawnSync(process.execPath, [self, folder], { stdio: "inherit" });
 		rmSync(folder, { recursive: true });
 	}

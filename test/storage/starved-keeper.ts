@@ -2,23 +2,23 @@
 import { once } from "node:events";
 import { type LedgerError } from "../../src/storage/ledger.ts";
 import { openLedger } from "../../src/storage/open-ledger.ts";
-import type { HashedPage } from "../../src/search/page.ts";
+import type { HashedBatch } from "../../src/search/batch.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
 const ledger = await openLedger({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
 const maker = new JournalMaker();
 
-async function keep(hashed: HashedPage): Promise<void> {
-	const { page, hash } = hashed;
-	await ledger.keep({ pages: [hashed], primes: [{ exponent: page.seq, finder: 1, message: null, isTested: true }] });
-	console.log(`kept ${page.key} ${page.seq} ${hash}`);
+async function keep(hashed: HashedBatch): Promise<void> {
+	const { batch, hash } = hashed;
+	await ledger.keep({ batches: [hashed], primes: [{ exponent: batch.seq, finder: 1, message: null, isTested: true }] });
+	console.log(`kept ${batch.key} ${batch.seq} ${hash}`);
 }
 
-let [refused] = maker.pages(1, 500);
+let [refused] = maker.batches(1, 500);
 try {
 	for (;;) {
 		await keep(refused!);
-		[refused] = maker.pages(1, 500);
+		[refused] = maker.batches(1, 500);
 	}
 } catch (error) {
 	const { code, message } = error as LedgerError;
@@ -27,6 +27,6 @@ try {
 await keep(refused!).catch((error: LedgerError) => console.log(`refused again ${error.code}`));
 await once(process.stdin, "data");
 await keep(refused!);
-await keep(maker.pages(1, 500)[0]!);
+await keep(maker.batches(1, 500)[0]!);
 await ledger.close();
 console.log("closed");

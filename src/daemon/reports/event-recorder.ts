@@ -56,7 +56,7 @@ export function recordEvents(log: Logger, now: () => number) {
 		if (output.event === "peer-joined") peers.evicted(output.facts.peer, null);
 		if (output.event === "page-taken") {
 			const { key, written, records, squarings } = output.facts;
-			searchRate.page(now(), { key, at: written * 1_000, tests: records, squarings });
+			searchRate.batch(now(), { key, at: written * 1_000, tests: records, squarings });
 		}
 		write(event, facts);
 	};
@@ -82,7 +82,7 @@ export function recordEvents(log: Logger, now: () => number) {
 					return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: seconds(at) });
 				case "send":
 					return output.to.forEach(({ peer }) => recordMessage(at, output.message, { peer }));
-				case "heard": {
+				case "message-received": {
 					const { message, duplicate } = output;
 					return recordMessage(at, message, { received: true, peer: message.msg_forwarder, ...(duplicate && { duplicate }) });
 				}
@@ -151,7 +151,7 @@ function aboutOf(message: AnyMessage): string | undefined {
 			return `${plural(heads.length, "journal")}${named}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
 		}
 		case "WANT":
-			return firstOf(message.data, ([key, from, pages]) => `${plural(pages, "page")} of ${shortKey(key)} from ${from}`);
+			return firstOf(message.data, ([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`);
 		case "RESULT":
 			return firstOf(message.data, ({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`);
 		case "KEY":

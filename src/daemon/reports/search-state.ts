@@ -1,9 +1,9 @@
 // The search as GET /state reports it: its position and speed, the leases, and which keys are trusted. Computed at most once a second.
-// A cell is a block of neighbouring exponents that one node tests, named by its lowest exponent. A lease is a node's announcement that it works on some
-// cells. The strip divides the search range into columns with the number of results in each, for the bar on the page (strip.ts).
+// A block is a block of neighbouring exponents that one node tests, named by its lowest exponent. A lease is a node's announcement that it works on some
+// blocks. The strip divides the search range into columns with the number of results in each, for the bar on the page (strip.ts).
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
 import type { DaemonNode } from "../create-node.ts";
-import { TRUSTED_AFTER } from "../../search/limits.ts";
+import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { SharedSearch } from "../../search/shared/shared-search.ts";
 import { OWN } from "../../search/shared/trust.ts";
 import { shortKey } from "./log-lines.ts";
@@ -61,18 +61,18 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 	const { knowledge } = search.evidence;
 	const { frontier } = knowledge;
 	const held = leasesOf(search);
-	const cells = held.flatMap((lease) => lease.cells);
-	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...cells.filter((cell) => to === null || cell <= to));
+	const cells = held.flatMap((lease) => lease.blocks);
+	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...cells.filter((block) => to === null || block <= to));
 	const bounds = stripBounds({ from, to, frontier, highest });
 	const shown = held.slice(0, LEASES_LISTED);
-	const shownCells = shown.map((lease) => lease.cells);
-	const strip = stripState(bounds, knowledge.states.strip(bounds.bounds), shownCells);
+	const shownBlocks = shown.map((lease) => lease.blocks);
+	const strip = stripState(bounds, knowledge.states.strip(bounds.bounds), shownBlocks);
 	return {
 		frontier,
 		gaps: knowledge.gaps(GAPS_LISTED).map((gap) => ({
 			from: Math.max(from, gap.start),
 			below: gap.end,
-			is_held: cells.some((cell) => cell >= gap.start && cell < gap.end),
+			is_held: cells.some((block) => block >= gap.start && block < gap.end),
 		})),
 		settled: {
 			factored: sumOf(strip.factored),
@@ -86,13 +86,13 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 		strip,
 		leases: shown.map((lease) => ({
 			key: shortKey(search.journals.table.get(lease.key).key),
-			cells: lease.cells.length,
-			from: lease.cells[0]!,
+			cells: lease.blocks.length,
+			from: lease.blocks[0]!,
 			until: Math.round(lease.until / 1_000),
 		})),
 		keys_at_work: held.length,
 		cells_leased: new Set(cells).size,
-		cells_held: search.scheduler.own.cells.length,
+		cells_held: search.scheduler.own.blocks.length,
 		...standings(search),
 	};
 }
@@ -106,9 +106,9 @@ function soloState({ core: { alone, node }, from, key }: SearchReportOptions): P
 
 /** This node's lease first, then the others by their lowest exponent. */
 function leasesOf({ scheduler }: SharedSearch) {
-	const own = { key: OWN, cells: scheduler.own.cells, until: scheduler.own.until };
-	const others = scheduler.leases.held().sort((one, other) => one.cells[0]! - other.cells[0]!);
-	return own.cells.length === 0 ? others : [own, ...others];
+	const own = { key: OWN, blocks: scheduler.own.blocks, until: scheduler.own.until };
+	const others = scheduler.leases.held().sort((one, other) => one.blocks[0]! - other.blocks[0]!);
+	return own.blocks.length === 0 ? others : [own, ...others];
 }
 
 /** Whether the key belongs to another node, and is trusted: its work then counts for the speed of the network. */
@@ -155,5 +155,5 @@ function standingState({ journals, evidence }: SharedSearch, number: number, sta
 	const { key, seq } = journals.table.get(number);
 	const all = { key: shortKey(key), pages: seq, records: evidence.knowledge.table.countOf(number), state };
 	if (state !== "stranger") return all;
-	return { ...all, confirmed: evidence.trust.confirmed(number), confirmed_needed: TRUSTED_AFTER };
+	return { ...all, confirmed: evidence.trust.confirmed(number), confirmed_needed: CONFIRMATIONS_FOR_TRUST };
 }

@@ -34,10 +34,10 @@ export function stripBounds({ from, to, frontier, highest }: StripRange): StripB
 		: { scale: "linear", bounds: evenly(from, end) };
 }
 
-/** leases: for each, the first exponents of its cells. */
+/** leases: for each, the first exponents of its blocks. */
 export function stripState({ scale, bounds }: StripBounds, columns: readonly Column[], leases: readonly (readonly number[])[]): StripState {
 	const held = columns.map(() => new Set<number>());
-	for (const [place, cells] of leases.entries()) for (const cell of cells) held[columnOf(bounds, cell)]?.add(place);
+	for (const [place, cells] of leases.entries()) for (const block of cells) held[columnOf(bounds, block)]?.add(place);
 	return {
 		scale,
 		bounds,
@@ -51,9 +51,9 @@ export function stripState({ scale, bounds }: StripBounds, columns: readonly Col
 	};
 }
 
-/** A cell may begin below the range that it reaches into: it belongs to the first column then. */
-function columnOf(bounds: readonly number[], cell: number): number {
-	const above = bounds.findIndex((bound) => bound > cell);
+/** A block may begin below the range that it reaches into: it belongs to the first column then. */
+function columnOf(bounds: readonly number[], block: number): number {
+	const above = bounds.findIndex((bound) => bound > block);
 	return above === -1 ? bounds.length : Math.max(0, above - 1);
 }
 

@@ -92,9 +92,9 @@ export type Output =
 	| { readonly type: "send"; readonly to: readonly number[]; readonly message: Message }
 	/** Store this prime. Write-ahead: it must be durable before any later message that depends on it is sent. */
 	| ({ readonly type: "record" } & AcceptedPrime)
-	/** Search for the next Mersenne prime above this exponent. Replaces a running search; "rest" cancels it. */
+	/** Search for the next Mersenne prime above this exponent. Replaces a running search; "stop-search" cancels it. */
 	| { readonly type: "search"; readonly above: number }
-	| { readonly type: "rest" }
+	| { readonly type: "stop-search" }
 	/** Verify the claim. A "verdict" input returns the result. */
 	| { readonly type: "check"; readonly claim: Prime }
 	/** The originator of the message has become a peer, to which the node may connect. */
@@ -106,7 +106,7 @@ export type Output =
 	/** A routine runs. With "evict", silent links must be closed, too. */
 	| { readonly type: "runs"; readonly routine: Routine }
 	/** A message was received: for the message log. */
-	| { readonly type: "heard"; readonly message: Message; readonly duplicate: boolean }
+	| { readonly type: "message-received"; readonly message: Message; readonly duplicate: boolean }
 	| EventOutput<Events>;
 
 /** The result of an input without outputs. Shared by all of them, so that such an input needs no new array. Never add to it. */

@@ -106,7 +106,7 @@ export class BaseNode {
 	#respond(now: number, message: Message): void {
 		this.#markSeen(now, message.msg_forwarder, true);
 		const isNew = this.remember(message);
-		this.#emit({ type: "heard", message, duplicate: !isNew });
+		this.#emit({ type: "message-received", message, duplicate: !isNew });
 		this.noteLargest(message);
 		if (!isNew) return;
 		if (message.msg_type === "PRIME") this.#gossip(now, message);

@@ -36,7 +36,7 @@ export class Primes {
 
 	rest(): void {
 		this.isSearching = false;
-		this.#emit({ type: "rest" });
+		this.#emit({ type: "stop-search" });
 	}
 
 	/** Forgets all primes but the first. Verified exponents need not be tested again. */

@@ -5,7 +5,7 @@ import { formatAddress, isLoopback, keyIn, LOOPBACK, mayName, parseAddress, reac
 import type { Input as BaseInput } from "../base/events.ts";
 import type { Prime } from "../base/messages.ts";
 import type { BaseNode } from "../base/node.ts";
-import { event, type LinkOpened, type NodeDependencies, type NodeOptions, type NodeOutput, type RememberedNode } from "../events.ts";
+import { event, type LinkOpened, type NodeDependencies, type NodeOptions, type NodeOutput, type RestoredNode } from "../events.ts";
 import { type AnyMessage, type IdentityMessage, type IdentityPayload, KINDS, type MessageType } from "../messages/kinds.ts";
 import type { Received } from "../messages/parse.ts";
 import { AddressBook } from "./address-book.ts";
@@ -57,7 +57,7 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/** remembered: addresses at which nodes answered before a restart. */
-	start(now: number, remembered: RememberedNode["peers"]): void {
+	start(now: number, remembered: RestoredNode["peers"]): void {
 		const { peers } = this.#options;
 		this.#emit(event("started", { peers: peers.join(" ") }));
 		this.#assumedAlive = new Set(peersAssumedAlive(this.#options));
@@ -115,7 +115,7 @@ export class Links extends Map<number, PeerLink> {
 		if (message?.msg_type === "HAVE") this.#sendIdentity(link, link.keyProof.ask());
 		// A fast link is worth keeping.
 		if (message?.msg_type === "PONG" && link.receivedPong(now))
-			this.#emit({ type: "merit", link: link.opened.link, merit: { kind: "answers", afterMs: link.roundTripMs } });
+			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
 		return true;
 	}
 
@@ -300,7 +300,7 @@ export class Links extends Map<number, PeerLink> {
 	/** Closes a link. Messages that still arrive on it are not read. */
 	hangUp(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link?.isOpen !== true) return;
-		this.#emit({ type: "hang-up", link: link.opened.link, reason });
+		this.#emit({ type: "close-link", link: link.opened.link, reason });
 		this.closed(now, link, reason);
 	}
 

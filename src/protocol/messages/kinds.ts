@@ -26,7 +26,7 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: true },
-	// The pages in a RESULT come from the database, so they are already stored.
+	// The batches in a RESULT come from the database, so they are already stored.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
@@ -76,7 +76,7 @@ export function sharedTypeOf(msg_type: string): SharedMessage["msg_type"] | unde
 /** The ttl that nodes of version 1 expect in a LEASE. */
 const LEASE_TTL_OF_VERSION_1 = 8;
 
-/** Converts a message for a node of version 1: into several, with one item in each. Two pages with the same number stay together, since they prove a fork. */
+/** Converts a message for a node of version 1: into several, with one item in each. Two batches with the same number stay together, since they prove a fork. */
 export function inVersion1(message: SharedMessage): SharedMessage[] {
 	switch (message.msg_type) {
 		case "LEASE":
@@ -86,7 +86,7 @@ export function inVersion1(message: SharedMessage): SharedMessage[] {
 		case "RESULT": {
 			const [one, other] = message.data;
 			if (one?.key === other?.key && one?.seq === other?.seq) return [message];
-			return message.data.map((page) => ({ ...message, data: [page] }));
+			return message.data.map((batch) => ({ ...message, data: [batch] }));
 		}
 		default:
 			return [message];
@@ -99,6 +99,6 @@ export function wireForm(message: AnyMessage): object {
 	const { version: _version, ...rest } = message;
 	if (rest.msg_type === "LEASE") return { ...rest, data: rest.data[0] };
 	const [want] = (rest as MessageOf<"WANT">).data;
-	const [key, from, pages] = want!;
-	return { ...rest, data: { key, from, pages } };
+	const [key, from, batches] = want!;
+	return { ...rest, data: { key, from, pages: batches } };
 }

@@ -1,5 +1,5 @@
 // Reads the messages of each kind from JSON. Only known fields are copied, so nothing unknown is forwarded.
-import { fieldsOf, isSignature, readPages } from "../../search/page.ts";
+import { fieldsOf, isSignature, readBatches } from "../../search/batch.ts";
 import { isKey } from "../../search/record.ts";
 import { readHave, readLeases, readProofPiece, readWants } from "../../search/payloads.ts";
 import { type BadField, type Envelope, envelopeOf, type Reader, readPrime, readProbe, type Wire } from "../base/messages.ts";
@@ -16,7 +16,7 @@ const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 	HAVE: readerOf("HAVE", readHave),
 	WANT: readerOf("WANT", readWants),
 	PIECE: readerOf("PIECE", readProofPiece),
-	RESULT: readerOf("RESULT", readPages),
+	RESULT: readerOf("RESULT", readBatches),
 };
 
 export const READERS: ReadonlyMap<string, Reader<AnyMessage>> = new Map(Object.entries(READER_OF));

@@ -1,8 +1,8 @@
-// The table of all journals (the signed logs of results, one of each key): the last page of each, how much is stored of it, and whether its key is trusted. It
-// gives each key a small number, and decides how much may be stored. The pages themselves are in the database.
+// The table of all journals (the signed logs of results, one of each key): the last batch of each, how much is stored of it, and whether its key is trusted. It
+// gives each key a small number, and decides how much may be stored. The batches themselves are in the database.
 import { dropOldest } from "../../common/drop-oldest.ts";
-import { keyHash } from "../grid.ts";
-import { JOURNALS, SHARE_FREED } from "../limits.ts";
+import { keyHash } from "../blocks.ts";
+import { MAX_JOURNALS, EVICTION_FRACTION } from "../limits.ts";
 import { type Head, headOf } from "../payloads.ts";
 import type { Journal, TrustLevel } from "../shared/events.ts";
 
@@ -15,16 +15,16 @@ const TRUSTED_BYTES_PER_KEY = 64 * 1_048_576;
 /** The same for all trusted keys together: everything that can be known about exponents below 200 million. */
 const TRUSTED_BYTES = 256 * 1_048_576;
 /**
- * Beyond these two sizes each journal may grow by about one page with a single record per second. At exponents that high no machine produces more, so the
+ * Beyond these two sizes each journal may grow by about one batch with a single record per second. At exponents that high no machine produces more, so the
  * search can go on forever, which a fixed limit would prevent, and a faulty node still cannot fill the disk.
  */
 const TRUSTED_BYTES_PER_SECOND = 256;
-/** The most deleted journals that are remembered, so that their pages are not fetched again until there are more of them. */
+/** The most deleted journals that are remembered, so that their batches are not fetched again until there are more of them. */
 const DELETED_JOURNALS = 16_384;
 
 /** Only the table can change a journal. */
 type Entry = { -readonly [Field in keyof Journal]: Journal[Field] } & {
-	/** When the next page of a trusted key may be added. */
+	/** When the next batch of a trusted key may be added. */
 	growsAt: number;
 };
 
@@ -34,12 +34,12 @@ export class JournalTable {
 	readonly #list: (Entry | undefined)[] = [];
 	/** Numbers of deleted journals, to be used again. */
 	readonly #free: number[] = [];
-	/** A checksum of the last pages of all trusted keys, below 2^52. It is equal on nodes that trust the same keys and have the same pages. */
+	/** A checksum of the last batches of all trusted keys, below 2^52. It is equal on nodes that trust the same keys and have the same batches. */
 	sum = 0;
 	/** Bytes stored for all trusted keys, and for all others. */
 	#trustedBytes = 0;
 	#untrustedBytes = 0;
-	/** Keys of deleted journals, each with the last page that was here; infinity if no more pages are wanted. */
+	/** Keys of deleted journals, each with the last batch that was here; infinity if no more batches are wanted. */
 	readonly #deleted = new Map<string, number>();
 
 	constructor(ownKey: string) {
@@ -62,7 +62,7 @@ export class JournalTable {
 		return this.#list[number]!;
 	}
 
-	/** All journals that have pages here. */
+	/** All journals that have batches here. */
 	all(): Journal[] {
 		return [...this.#byKey.values()].filter(({ seq }) => seq > 0);
 	}
@@ -75,7 +75,7 @@ export class JournalTable {
 	admit(now: number, key: string): Journal | undefined {
 		let entry = this.#byKey.get(key);
 		if (entry === undefined) {
-			if (this.size >= JOURNALS) return undefined;
+			if (this.size >= MAX_JOURNALS) return undefined;
 			const number = this.#free.pop() ?? this.#list.length;
 			entry = { key, number, hashOfKey: keyHash(key), seq: 0, hash: "", bytes: 0, trust: "untrusted", lastSeenAt: 0, growsAt: 0 };
 			this.#byKey.set(key, entry);
@@ -93,7 +93,7 @@ export class JournalTable {
 		this.#entry(journal).trust = trust;
 	}
 
-	/** A page with this number, hash and length was added to the journal. */
+	/** A batch with this number, hash and length was added to the journal. */
 	advance(now: number, journal: Journal, seq: number, hash: string, bytes: number): void {
 		const entry = this.#entry(journal);
 		const before = headSum(entry);
@@ -102,7 +102,7 @@ export class JournalTable {
 		this.grew(now, entry, bytes);
 	}
 
-	/** This much more was stored of the journal: a page or the proof of a fork. If much is stored already, the next page has to wait. */
+	/** This much more was stored of the journal: a batch or the proof of a fork. If much is stored already, the next batch has to wait. */
 	grew(now: number, journal: Journal, bytes: number): void {
 		const entry = this.#entry(journal);
 		entry.bytes += bytes;
@@ -121,7 +121,7 @@ export class JournalTable {
 		return journal.trust === "trusted" ? now >= journal.growsAt : journal.bytes < UNTRUSTED_BYTES_PER_KEY;
 	}
 
-	/** Whether to fetch the pages of this key up to the given one: there is room, and they are not the ones that were deleted. */
+	/** Whether to fetch the batches of this key up to the given one: there is room, and they are not the ones that were deleted. */
 	wants(now: number, key: string, seq: number): boolean {
 		return this.hasRoom(now, key) && seq > (this.#deleted.get(key) ?? 0);
 	}
@@ -133,8 +133,8 @@ export class JournalTable {
 
 	/** The journals to delete to make room for this much: of rejected keys first, then unconfirmed ones, and the longest unseen first. */
 	crowdedOut(newKeys: number, newBytes: number, isConfirmed: (journal: Journal) => boolean): readonly Journal[] {
-		const toFree = (excess: number, room: number): number => (excess <= 0 ? 0 : excess + room * SHARE_FREED);
-		let places = toFree(this.size + newKeys - JOURNALS, JOURNALS);
+		const toFree = (excess: number, room: number): number => (excess <= 0 ? 0 : excess + room * EVICTION_FRACTION);
+		let places = toFree(this.size + newKeys - MAX_JOURNALS, MAX_JOURNALS);
 		let bytes = toFree(this.#untrustedBytes + newBytes - UNTRUSTED_BYTES, UNTRUSTED_BYTES);
 		if (places === 0 && bytes === 0) return [];
 		const rank = (journal: Journal): number => {

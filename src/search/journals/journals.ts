@@ -1,9 +1,9 @@
-// The journals of all keys. A journal is a signed append-only log in which a node publishes its results. It consists of pages: signed blocks of records,
-// each with the hash of the page before it. Every node keeps a copy of every journal.
+// The journals of all keys. A journal is a signed append-only log in which a node publishes its results. It consists of batches: signed blocks of records,
+// each with the hash of the batch before it. Every node keeps a copy of every journal.
 // This class connects the parts that write the own journal, fetch and serve the others, and find forks. It does not evaluate records: the search does,
 // and says which keys it trusts.
 import type { Have } from "../payloads.ts";
-import { type Page, PAGE_BYTES } from "../page.ts";
+import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import { Announcer } from "./announcer.ts";
 import { Fetcher } from "./fetcher.ts";
 import { ForkDetector, sizeOf } from "./fork-detector.ts";
@@ -15,9 +15,9 @@ import type {
 	Ask,
 	Fork,
 	Journal,
-	PageAnswer,
+	VerifiedBatch,
 	Partner,
-	Remembered,
+	RestoredSearch,
 	SharedOutput,
 	SharedSearchDependencies,
 	TrustLevel,
@@ -32,13 +32,13 @@ interface JournalsDependencies extends Pick<SharedSearchDependencies, "hash" | "
 }
 
 /** What the database returns of them after a restart. */
-type RememberedJournals = Pick<Remembered, "journals" | "forks" | "isDoubtful" | "unwritten">;
+type RememberedJournals = Pick<RestoredSearch, "journals" | "forks" | "needsRecovery" | "unwritten">;
 
 /** What the journals output besides what leaves the search. */
 export type JournalsOutput =
 	| SharedOutput
-	/** A page of another key was added to its journal. link: the one over which it came. */
-	| { readonly type: "page"; readonly journal: Journal; readonly page: Page; readonly link: number }
+	/** A batch of another key was added to its journal. link: the one over which it came. */
+	| { readonly type: "batch"; readonly journal: Journal; readonly batch: Batch; readonly link: number }
 	/** It is proved that the key wrote two versions of its journal. */
 	| { readonly type: "forked"; readonly journal: Journal }
 	/** These journals were deleted to make room. From now on other keys may get their numbers. */
@@ -65,7 +65,7 @@ export class Journals {
 
 	nextAt(): number {
 		const { announcer, fetcher, server, recovery, writer } = this;
-		return Math.min(announcer.nextAt(), fetcher.nextAt(), server.serveAt, recovery.lookAt, writer.pageAt);
+		return Math.min(announcer.nextAt(), fetcher.nextAt(), server.serveAt, recovery.lookAt, writer.batchAt);
 	}
 
 	/** Whether this node can no longer use its key, because the key is forked or no peer knows where its journal ends. */
@@ -73,15 +73,15 @@ export class Journals {
 		return this.recovery.isGivenUp || this.forks.has(this.table.own.key);
 	}
 
-	/** Whether every partner has all pages of this node's own journal. */
+	/** Whether every partner has all batches of this node's own journal. */
 	get isKnownToAll(): boolean {
 		const { own, sum } = this.table;
-		// A partner with the same checksum has the same pages of all trusted keys. It may have sent that checksum before this node had it.
+		// A partner with the same checksum has the same batches of all trusted keys. It may have sent that checksum before this node had it.
 		return this.partners.active().every((view) => view.sum === sum || view.has.of(own.key) >= own.seq);
 	}
 
 	/** Restores the journals after a restart. Called once, before everything else. */
-	remember(now: number, { journals, forks, isDoubtful, unwritten }: RememberedJournals): void {
+	remember(now: number, { journals, forks, needsRecovery, unwritten }: RememberedJournals): void {
 		const longAgo = Number.NEGATIVE_INFINITY;
 		for (const { key, seq, hash, bytes } of journals) {
 			const journal = this.table.admit(0, key);
@@ -90,10 +90,10 @@ export class Journals {
 		for (const fork of forks) {
 			this.forks.set(fork.key, fork);
 			const journal = this.table.admit(0, fork.key);
-			// If the journal has pages, its stored size already includes the proof.
+			// If the journal has batches, its stored size already includes the proof.
 			if (journal?.seq === 0) this.table.grew(longAgo, journal, sizeOf(fork));
 		}
-		this.recovery.isDoubtful = isDoubtful;
+		this.recovery.needsRecovery = needsRecovery;
 		this.writer.remember(now, unwritten);
 	}
 
@@ -107,7 +107,7 @@ export class Journals {
 		this.fetcher.wake(now);
 		if (now >= this.server.serveAt) this.server.serve(now);
 		if (now >= this.recovery.lookAt) this.recovery.look(now);
-		if (now >= this.writer.pageAt) this.writer.write(now);
+		if (now >= this.writer.batchAt) this.writer.write(now);
 	}
 
 	unlinked(now: number, link: number): void {
@@ -121,17 +121,17 @@ export class Journals {
 		const { key, seq } = journal;
 		this.table.setTrust(journal, level);
 		if (level === "rejected") this.fetcher.forget(key);
-		// A trusted key may store more, so pages that had no room before may be fetched now.
+		// A trusted key may store more, so batches that had no room before may be fetched now.
 		if (level === "trusted" && this.partners.having(key, seq + 1).length > 0) this.fetcher.lacks(key);
 	}
 
-	/** The key signed something other than a page. Returns its journal, which is created if there is room. */
+	/** The key signed something other than a batch. Returns its journal, which is created if there is room. */
 	admit(now: number, key: string): Journal | undefined {
 		this.#makeRoom(1, 0);
 		return this.table.admit(now, key);
 	}
 
-	/** Takes in a HAVE: requests the pages that this node lacks, and tells the partner about those that the partner lacks. */
+	/** Takes in a HAVE: requests the batches that this node lacks, and tells the partner about those that the partner lacks. */
 	have(now: number, from: Partner, have: Have): void {
 		const view = this.partners.get(from.link);
 		if (view === undefined) return;
@@ -146,7 +146,7 @@ export class Journals {
 		}
 		for (const key of have.forks) if (this.table.wantsProof(key)) this.forkDetector.suspect(view, key, 0);
 		if (have.sum !== undefined && have.sum !== this.table.sum) this.announcer.sumDiffers(view, have.heads);
-		// A partner with the same checksum has the same pages of all trusted keys, including this node's own.
+		// A partner with the same checksum has the same batches of all trusted keys, including this node's own.
 		if (have.sum === this.table.sum) {
 			this.partners.hasUpTo(view, this.table.own.key, this.table.own.seq);
 			this.announcer.updateSum([view]);
@@ -156,15 +156,15 @@ export class Journals {
 		this.recovery.answered(now);
 	}
 
-	/** Has the signatures of the pages checked. A page that is too long counts as unsigned, since the proof of a fork needs two pages on one line. */
-	verify(pages: readonly Page[], onAnswer: (now: number, answers: readonly PageAnswer[]) => void): void {
+	/** Has the signatures of the batches checked. A batch that is too long counts as unsigned, since the proof of a fork needs two batches on one line. */
+	verify(batches: readonly Batch[], onAnswer: (now: number, answers: readonly VerifiedBatch[]) => void): void {
 		this.dependencies.ask({
-			type: "verify-pages",
-			pages,
+			type: "verify-batches",
+			batches,
 			onAnswer: (now, { answers }) => {
 				const bytes = answers.reduce((sum, answer) => sum + (answer?.bytes ?? 0), 0);
 				this.#makeRoom(answers.length, bytes);
-				const sized = answers.map((answer) => (answer !== null && answer.bytes > PAGE_BYTES ? null : answer));
+				const sized = answers.map((answer) => (answer !== null && answer.bytes > MAX_BATCH_BYTES ? null : answer));
 				onAnswer(now, sized);
 			},
 		});
@@ -181,6 +181,6 @@ export class Journals {
 			this.table.delete(journal);
 		}
 		this.dependencies.emit({ type: "deleted", journals });
-		this.dependencies.emit({ type: "keep", kept: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });
+		this.dependencies.emit({ type: "store", change: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });
 	}
 }

@@ -1,4 +1,4 @@
-// The peers that take part in the shared search, and how many pages each of them says that it has of every journal.
+// The peers that take part in the shared search, and how many batches each of them says that it has of every journal.
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
@@ -12,10 +12,10 @@ export interface PartnerView extends Partner {
 	sum: number | undefined;
 	/** The latest sum over this node's journals that the partner was sent. */
 	sumSent: number | undefined;
-	/** The last page that the partner has of each journal. */
-	readonly has: LastPages;
-	/** The last page of each journal that this node has announced to the partner. */
-	readonly announced: LastPages;
+	/** The last batch that the partner has of each journal. */
+	readonly has: LastBatches;
+	/** The last batch of each journal that this node has announced to the partner. */
+	readonly announced: LastBatches;
 	/** What the partner was asked for because of suspected forks, and whether the answer is still to come (fork-detector.ts). */
 	readonly suspicions: Map<string, boolean>;
 }
@@ -31,7 +31,7 @@ export class Partners {
 	}
 
 	linked({ link, peer }: Partner): PartnerView {
-		const [has, announced] = [new LastPages(this.#table), new LastPages(this.#table)];
+		const [has, announced] = [new LastBatches(this.#table), new LastBatches(this.#table)];
 		const view = { link, peer, takesPart: false, sum: undefined, sumSent: undefined, has, announced, suspicions: new Map() };
 		this.#byLink.set(link, view);
 		return view;
@@ -46,7 +46,7 @@ export class Partners {
 		return this.#byLink.get(link);
 	}
 
-	/** Takes in a HAVE. It may name fewer pages than before, because the partner may have lost its database. */
+	/** Takes in a HAVE. It may name fewer batches than before, because the partner may have lost its database. */
 	received(view: PartnerView, { heads, sum }: Have): void {
 		if (!view.takesPart) this.#active = null;
 		view.takesPart = true;
@@ -54,7 +54,7 @@ export class Partners {
 		for (const [key, seq] of heads) view.has.set(key, seq);
 	}
 
-	/** The partner has the journal at least up to this page. */
+	/** The partner has the journal at least up to this batch. */
 	hasUpTo({ has }: PartnerView, key: string, seq: number): void {
 		has.set(key, Math.max(seq, has.of(key)));
 	}
@@ -79,10 +79,10 @@ export class Partners {
 }
 
 /**
- * The number of the last page of each journal, 0 if there is none. There may be thousands of journals and dozens of partners, so this holds the journals
+ * The number of the last batch of each journal, 0 if there is none. There may be thousands of journals and dozens of partners, so this holds the journals
  * that are here by reference, and repeats the text of a key only for the others.
  */
-class LastPages {
+class LastBatches {
 	readonly #table: Pick<JournalTable, "find">;
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();

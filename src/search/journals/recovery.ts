@@ -1,12 +1,12 @@
-// Recovers the end of this node's own journal, the signed log of its results, after its database was lost or damaged. The number of a page must never be used
-// twice, because that would count as a fork. So the node first asks its peers for its latest pages, and writes again once a peer has answered and none has more
+// Recovers the end of this node's own journal, the signed log of its results, after its database was lost or damaged. The number of a batch must never be used
+// twice, because that would count as a fork. So the node first asks its peers for its latest batches, and writes again once a peer has answered and none has more
 // of them. If no peer can be asked, the node gives up its key and continues under a new one.
 import { event } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
 
 /** The journal is complete if it has not grown and no partner has had more of it for this time. */
 const PATIENCE_MS = 15_000;
-/** A partner that announces further pages and does not deliver any is believed for this time. Even a slow connection needs less for a page. */
+/** A partner that announces further batches and does not deliver any is believed for this time. Even a slow connection needs less for a batch. */
 const LONGEST_DOUBT_MS = 120_000;
 const LOOK_EVERY_MS = 1_000;
 /** A node without a peer for this time is alone, because any peer that knows it dials it at least every 30 s. */
@@ -14,13 +14,13 @@ const ALONE_AFTER_MS = 40_000;
 
 export class Recovery {
 	readonly #journals: Journals;
-	/** Whether pages may be missing at the end of this node's own journal. */
-	isDoubtful = false;
+	/** Whether batches may be missing at the end of this node's own journal. */
+	needsRecovery = false;
 	/** Whether no peer could be asked, so that the own key can no longer be used. */
 	isGivenUp = false;
-	/** Since when no page has come and none was announced; null until the first peer has answered. */
+	/** Since when no batch has come and none was announced; null until the first peer has answered. */
 	#completeSince: number | null = null;
-	/** The last page at the latest look, and when that look first saw it. */
+	/** The last batch at the latest look, and when that look first saw it. */
 	#seq = 0;
 	#grewAt = 0;
 	/** When to look next whether the journal is complete. */
@@ -31,12 +31,12 @@ export class Recovery {
 	}
 
 	start(now: number): void {
-		if (this.isDoubtful) this.lookAt = now + ALONE_AFTER_MS;
+		if (this.needsRecovery) this.lookAt = now + ALONE_AFTER_MS;
 	}
 
-	/** A peer announced which pages it has. */
+	/** A peer announced which batches it has. */
 	answered(now: number): void {
-		if (!this.isDoubtful || this.#completeSince !== null) return;
+		if (!this.needsRecovery || this.#completeSince !== null) return;
 		this.#completeSince = this.#grewAt = now;
 		this.lookAt = now + LOOK_EVERY_MS;
 	}
@@ -47,7 +47,7 @@ export class Recovery {
 		if (this.#completeSince === null) {
 			this.lookAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
-			return dependencies.emit({ type: "keep", kept: { givenUpKey: key }, isDurable: true });
+			return dependencies.emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.lookAt = now + LOOK_EVERY_MS;
 		const hasGrown = seq !== this.#seq;
@@ -56,9 +56,9 @@ export class Recovery {
 		if (hasGrown || isMoreAnnounced) this.#completeSince = now;
 		if (now - this.#completeSince < PATIENCE_MS) return;
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
-		this.isDoubtful = this.isGivenUp = false;
+		this.needsRecovery = this.isGivenUp = false;
 		this.lookAt = Number.POSITIVE_INFINITY;
-		dependencies.emit({ type: "keep", kept: { isJournalWhole: true }, isDurable: false });
+		dependencies.emit({ type: "store", change: { isJournalRecovered: true }, isDurable: false });
 		if (seq > 0) dependencies.emit(event("journal-recovered", { seq }));
 		writer.write(now);
 	}

@@ -1,13 +1,13 @@
-// Answers the requests of partners for pages (signed batches of results), proofs of forks and pieces of proof files. It serves them round-robin: each gets one
+// Answers the requests of partners for batches (signed batches of results), proofs of forks and pieces of proof files. It serves them round-robin: each gets one
 // message, and the next one only after its link has sent the last. A rate limit for all of them together keeps a partner with endless requests from slowing
 // down this node's own work.
-import { PROOFS_AT_ONCE, WANTS_IN_MESSAGE } from "../limits.ts";
+import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
-import type { PagesRead, Partner } from "../shared/events.ts";
+import type { BatchesRead, Partner } from "../shared/events.ts";
 import { sizeOf } from "./fork-detector.ts";
 import type { Journals } from "./journals.ts";
 
-/** The sustained rate at which a node sends pages and proofs to all partners together. It takes an eighth of one processor core. */
+/** The sustained rate at which a node sends batches and proofs to all partners together. It takes an eighth of one processor core. */
 const SENT_BYTES_PER_MS = 2_000;
 /** A node may send at once what that rate would allow in this time. This is enough for a new node that lacks a million records. */
 const SENT_BURST_MS = 32_000;
@@ -35,19 +35,20 @@ export class Server {
 		this.#journals = journals;
 	}
 
-	/** Queues requests for pages and for proofs of forks. If one link has too many, they are dropped: the partner will ask again, or ask another node. */
+	/** Queues requests for batches and for proofs of forks. If one link has too many, they are dropped: the partner will ask again, or ask another node. */
 	wanted(now: number, to: Partner, wants: readonly Want[]): void {
 		const { table, forks } = this.#journals;
 		const requests = this.#requestsOf(to);
 		const available = wants.filter(([key, seq]) => (seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0)));
-		if (requests.wants.length + available.length <= WANTS_IN_MESSAGE) this.#put({ ...requests, wants: [...requests.wants, ...available] });
+		if (requests.wants.length + available.length <= MAX_WANTS_PER_MESSAGE)
+			this.#put({ ...requests, wants: [...requests.wants, ...available] });
 		this.serve(now);
 	}
 
 	/** Queues a request for a piece of a proof file: one for each file that a partner may fetch at the same time. */
 	pieceWanted(now: number, to: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(to);
-		if (requests.pieces.length < PROOFS_AT_ONCE) this.#put({ ...requests, pieces: [...requests.pieces, piece] });
+		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) this.#put({ ...requests, pieces: [...requests.pieces, piece] });
 		this.serve(now);
 	}
 
@@ -83,7 +84,7 @@ export class Server {
 		if (requests.wants.length + requests.pieces.length > 0) this.#queue.set(requests.to.link, requests);
 	}
 
-	/** Answers with one message: the proof of a fork if one was requested, otherwise pages, otherwise a piece of a file. */
+	/** Answers with one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. */
 	#answer(now: number, requests: Requests): void {
 		const { dependencies, forks } = this.#journals;
 		const { to, wants, pieces } = requests;
@@ -91,14 +92,14 @@ export class Server {
 		if (proof !== undefined) {
 			this.#put({ ...requests, wants: wants.filter((want) => want !== proof) });
 			const fork = forks.get(proof[0]);
-			if (fork !== undefined) this.#send(now, to, { msg_type: "RESULT", data: fork.pages }, sizeOf(fork));
+			if (fork !== undefined) this.#send(now, to, { msg_type: "RESULT", data: fork.batches }, sizeOf(fork));
 			return;
 		}
 		const [piece, ...others] = pieces;
 		this.#isReading = true;
 		if (wants.length > 0) {
 			this.#put({ ...requests, wants: [] });
-			dependencies.ask({ type: "read-pages", wants, onAnswer: (later, read) => this.#pagesRead(later, to, read) });
+			dependencies.ask({ type: "read-batches", wants, onAnswer: (later, read) => this.#batchesRead(later, to, read) });
 		} else if (piece !== undefined) {
 			this.#put({ ...requests, pieces: others });
 			dependencies.ask({
@@ -110,14 +111,14 @@ export class Server {
 		}
 	}
 
-	#pagesRead(now: number, to: Partner, { pages, bytes, left }: PagesRead): void {
+	#batchesRead(now: number, to: Partner, { batches, bytes, remaining: left }: BatchesRead): void {
 		this.#isReading = false;
 		const view = this.#journals.partners.get(to.link);
 		if (view !== undefined) {
 			const requests = this.#requestsOf(to);
 			this.#put({ ...requests, wants: [...left, ...requests.wants] });
-			if (pages.length > 0) this.#send(now, to, { msg_type: "RESULT", data: pages }, bytes);
-			for (const { key, seq } of pages) this.#journals.partners.hasUpTo(view, key, seq);
+			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
+			for (const { key, seq } of batches) this.#journals.partners.hasUpTo(view, key, seq);
 		}
 		this.serve(now);
 	}

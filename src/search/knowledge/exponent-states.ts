@@ -2,7 +2,7 @@
 // concerns it or when the search for open exponents reaches it. The search for small factors takes longer, so it waits until then, except for exponents
 // with contradicting records.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
-import { type Cell, cellOf } from "../grid.ts";
+import { type Block, blockOf } from "../blocks.ts";
 
 // The states, as small numbers. Their order matters: states that need no test come first.
 
@@ -25,7 +25,7 @@ const STATES = 9;
 export const STATE_NAMES = ["none", "refuted", "factored", "tested", "double-checked", "prime", "open", "open", "disputed"] as const;
 export type State = (typeof STATE_NAMES)[number];
 
-/** The width of a chunk. All cells in a chunk have the same width. A chunk takes 4 KiB: a million exponents with records take 10 MB. */
+/** The width of a chunk. All blocks in a chunk have the same width. A chunk takes 4 KiB: a million exponents with records take 10 MB. */
 export const CHUNK_WIDTH = 8_192;
 
 /** The start of the chunk that contains the exponent. */
@@ -159,19 +159,19 @@ export class ExponentStates {
 		};
 	}
 
-	/** The lowest intervals of cells that may need tests, between the frontier and the highest result. Cells without candidates do not end one. */
-	gaps(frontier: number, to: number, limit: number): Cell[] {
+	/** The lowest intervals of blocks that may need tests, between the frontier and the highest result. Blocks without candidates do not end one. */
+	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestSettled(to);
 		if (highest === null) return [];
-		const { start: low } = cellOf(frontier);
-		const { start: high } = cellOf(highest);
-		const gaps: Cell[] = [];
+		const { start: low } = blockOf(frontier);
+		const { start: high } = blockOf(highest);
+		const gaps: Block[] = [];
 		let isOpen = false;
 		for (let start = chunkStart(low); start < high && gaps.length <= limit; start += CHUNK_WIDTH)
-			for (const cell of cellsOf(this.chunk(start), start)) {
-				if (cell.end <= low || cell.start >= high) continue;
-				if (!cell.isSettled) gaps.push({ start: isOpen ? gaps.pop()!.start : Math.max(low, cell.start), end: Math.min(high, cell.end) });
-				isOpen = !cell.isSettled;
+			for (const block of blocksOf(this.chunk(start), start)) {
+				if (block.end <= low || block.start >= high) continue;
+				if (!block.isSettled) gaps.push({ start: isOpen ? gaps.pop()!.start : Math.max(low, block.start), end: Math.min(high, block.end) });
+				isOpen = !block.isSettled;
 			}
 		return gaps.slice(0, limit);
 	}
@@ -208,17 +208,17 @@ function shareWithoutFactor(exponent: number): number {
 	return 0.68 + 0.0085 * Math.log(Math.max(3, exponent));
 }
 
-/** The cells of a chunk that have candidates, ascending. A chunk that was not created yet or is uniform is returned as a single cell. */
-function cellsOf(chunk: Chunk | undefined, start: number): (Cell & { readonly isSettled: boolean })[] {
+/** The blocks of a chunk that have candidates, ascending. A chunk that was not created yet or is uniform is returned as a single block. */
+function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly isSettled: boolean })[] {
 	const end = start + CHUNK_WIDTH;
 	if (chunk === undefined) return [{ start, end, isSettled: false }];
 	if (chunk.unsettled === 0) return chunk.settled === 0 ? [] : [{ start, end, isSettled: true }];
-	const cells = [];
-	for (let cell = cellOf(start); cell.start < end; cell = cellOf(cell.end)) {
-		const highest = Math.max(...chunk.states.subarray(chunk.index(cell.start), chunk.index(cell.end)));
-		if (highest >= FACTORED) cells.push({ ...cell, isSettled: highest < UNCHECKED });
+	const blocks = [];
+	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
+		const highest = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
+		if (highest >= FACTORED) blocks.push({ ...block, isSettled: highest < UNCHECKED });
 	}
-	return cells;
+	return blocks;
 }
 
 /** The sieve of Eratosthenes for `count` odd numbers from an even start: one byte for each, the mark for a prime and otherwise 0. */

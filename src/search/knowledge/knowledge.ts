@@ -2,7 +2,7 @@
 // depends only on the records and on which keys are trusted, not on the order in which the records arrived. Keys are represented by small numbers. Factors must
 // have been verified by division before they are added.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
-import { type Cell, cellOf } from "../grid.ts";
+import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packed, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
 import { agreeing, DUPLICATE, type Effect, effectOf, evaluate, type Evaluator, FIRST, IRRELEVANT, stateOf } from "./evaluation.ts";
 import {
@@ -21,13 +21,13 @@ import {
 } from "./exponent-states.ts";
 import { type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
 
-export interface OpenCell extends Cell {
-	/** The exponents of the cell that need a test, ascending; at least one. */
+export interface OpenBlock extends Block {
+	/** The exponents of the block that need a test, ascending; at least one. */
 	readonly open: readonly number[];
 }
 
-/** The most exponents that one call of openCells tries for small factors, some 2 us each. This is enough for any ordinary call, and does not delay messages. */
-const OPEN_CELLS_CHECKS = 2_000;
+/** The most exponents that one call of openBlocks tries for small factors, some 2 us each. This is enough for any ordinary call, and does not delay messages. */
+const OPEN_BLOCKS_CHECKS = 2_000;
 
 interface KnowledgeOptions {
 	/** The lowest exponent of the search. */
@@ -147,8 +147,8 @@ export class Knowledge {
 		return this.frontier === null;
 	}
 
-	/** The lowest intervals of cells that may need tests, below the highest exponent with a result. */
-	gaps(limit: number): Cell[] {
+	/** The lowest intervals of blocks that may need tests, below the highest exponent with a result. */
+	gaps(limit: number): Block[] {
 		const frontier = this.frontier;
 		return frontier === null ? [] : this.states.gaps(frontier, this.#to, limit);
 	}
@@ -191,34 +191,34 @@ export class Knowledge {
 		return null;
 	}
 
-	/** The lowest cells that need tests. One call makes only some OPEN_CELLS_CHECKS quick checks, so there may be fewer than `limit`. */
-	openCells(limit: number, skip: (cellStart: number) => boolean, isLeftOut: (exponent: number) => boolean = () => false): OpenCell[] {
-		const cells: OpenCell[] = [];
+	/** The lowest blocks that need tests. One call makes only some OPEN_BLOCKS_CHECKS quick checks, so there may be fewer than `limit`. */
+	openBlocks(limit: number, skip: (blockStart: number) => boolean, isLeftOut: (exponent: number) => boolean = () => false): OpenBlock[] {
+		const blocks: OpenBlock[] = [];
 		const { frontier } = this;
-		if (frontier === null) return cells;
+		if (frontier === null) return blocks;
 		let checks = 0;
 		for (let start = chunkStart(frontier); start <= this.#to; start += CHUNK_WIDTH) {
-			if (cells.length === limit || checks >= OPEN_CELLS_CHECKS) break;
+			if (blocks.length === limit || checks >= OPEN_BLOCKS_CHECKS) break;
 			checks += this.states.check(start);
 			const chunk = this.states.make(start);
 			// Most chunks are settled if results lie far above the frontier. Reading all their states would block the node for a long time.
 			if (chunk.unsettled === 0) continue;
-			for (const cell of this.#openIn(chunk, skip, isLeftOut)) if (cells.push(cell) === limit) break;
+			for (const block of this.#openIn(chunk, skip, isLeftOut)) if (blocks.push(block) === limit) break;
 		}
-		return cells;
+		return blocks;
 	}
 
-	*#openIn(chunk: Chunk, skip: (cellStart: number) => boolean, isLeftOut: (exponent: number) => boolean): Generator<OpenCell> {
+	*#openIn(chunk: Chunk, skip: (blockStart: number) => boolean, isLeftOut: (exponent: number) => boolean): Generator<OpenBlock> {
 		const { states } = chunk;
 		const last = Math.min(states.length, chunk.index(this.#to + 1));
 		for (let index = Math.max(0, chunk.index(this.#from)); index < last; index++) {
 			if (states[index]! < OPEN) continue;
-			const cell = cellOf(chunk.exponent(index));
-			const end = Math.min(last, chunk.index(cell.end));
-			if (!skip(cell.start)) {
+			const block = blockOf(chunk.exponent(index));
+			const end = Math.min(last, chunk.index(block.end));
+			if (!skip(block.start)) {
 				const open: number[] = [];
 				for (let at = index; at < end; at++) if (states[at]! >= OPEN && !isLeftOut(chunk.exponent(at))) open.push(chunk.exponent(at));
-				if (open.length > 0) yield { ...cell, open };
+				if (open.length > 0) yield { ...block, open };
 			}
 			index = end - 1;
 		}

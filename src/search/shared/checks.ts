@@ -1,6 +1,6 @@
 // Decides which results of other keys this node tests again: to confirm a prime, to settle a dispute, to find out whether an untrusted key can be
 // trusted, and as a random double check of trusted keys. The choice is random, so that nobody can know which false results would go unnoticed.
-import { CHECKED_UP_TO, LONGEST_CHECK_MS, PAGE_EVERY_MS, SHARE_FREED, TRUSTED_AFTER } from "../limits.ts";
+import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS, BATCH_INTERVAL_MS, EVICTION_FRACTION, CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
 import { type ResultRecord, saysPrime } from "../record.ts";
 import type { PartDependencies, SharedSearchOptions } from "./events.ts";
 import type { Trust } from "./trust.ts";
@@ -27,9 +27,9 @@ const PRIMES_PER_KEY = 64;
 /** After this time any node may test a disputed exponent. Until then a single node is responsible for it. */
 const DISPUTE_PATIENCE_MS = 120_000;
 /** From this many random results of each untrusted key the ones to test are taken. */
-const SAMPLE = 2 * TRUSTED_AFTER;
+const SAMPLE = 2 * CONFIRMATIONS_FOR_TRUST;
 /** The time between two turns at which this node may check an untrusted key, so that it can first receive the results of other nodes. */
-const TURN_MS = 2 * PAGE_EVERY_MS;
+const TURN_MS = 2 * BATCH_INTERVAL_MS;
 /** The average number of nodes that use the same turn. If one of them finds that a key can be trusted, the others that trust this node learn of it. */
 const AT_ONE_TURN = 2;
 /** Each node uses at least this share of its turns, because many new keys may arrive at once. */
@@ -107,12 +107,12 @@ export class Checks {
 
 	/** Whether a test is too long to be made only to find out about a key. */
 	#isLong(exponent: number): boolean {
-		return this.#dependencies.secondsPerTest(exponent) * 1_000 > LONGEST_CHECK_MS;
+		return this.#dependencies.secondsPerTest(exponent) * 1_000 > MAX_TRUST_CHECK_MS;
 	}
 
 	/** A long check waits until the search comes near its exponent. */
 	#isTooEarly(exponent: number): boolean {
-		return this.#isLong(exponent) && exponent > CHECKED_UP_TO * this.#dependencies.frontier();
+		return this.#isLong(exponent) && exponent > MAX_CHECK_FRONTIER_RATIO * this.#dependencies.frontier();
 	}
 
 	/** Begins the pause that goes with a test that only an untrusted key calls for. False if the last pause has not ended: then the test has to wait. */
@@ -177,8 +177,8 @@ export class Checks {
 		if (!this.#dependencies.trust.isUntrusted(key) || this.#isLong(exponent)) return;
 		const seconds = this.#dependencies.secondsPerTest(exponent);
 		// Fast nodes have their first turn sooner. After their checks a slow node often has nothing left to do.
-		this.#turnAt ??= now + (TRUSTED_AFTER + 1) * seconds * 1_000;
-		this.#turnMs = TURN_MS + TRUSTED_AFTER * seconds * 1_000;
+		this.#turnAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
+		this.#turnMs = TURN_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
 		let sample = this.#samples.get(key);
 		if (sample === undefined) this.#samples.set(key, (sample = { exponents: [], seen: 0 }));
 		sample.seen++;
@@ -196,13 +196,13 @@ export class Checks {
 		if (random() >= Math.max(AT_ONE_TURN / (1 + trustedAtWork()), TURNS_USED_AT_LEAST)) return;
 		const key = this.#nearest();
 		if (key === undefined) {
-			this.#turnAt = now + PAGE_EVERY_MS;
+			this.#turnAt = now + BATCH_INTERVAL_MS;
 			return;
 		}
 		const { exponents } = this.#samples.get(key)!;
 		const confirmed = trust.confirmed(key);
 		this.#checkedKey = key;
-		for (const exponent of exponents.splice(0, TRUSTED_AFTER - confirmed)) this.add(exponent, "untrusted");
+		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - confirmed)) this.add(exponent, "untrusted");
 		if (exponents.length === 0) this.#samples.delete(key);
 	}
 
@@ -214,7 +214,7 @@ export class Checks {
 		for (const [key, { exponents }] of this.#samples) {
 			const confirmed = trust.confirmed(key);
 			const near = 1 + confirmed + random();
-			if (confirmed + exponents.length >= TRUSTED_AFTER && near > most) [nearest, most] = [key, near];
+			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && near > most) [nearest, most] = [key, near];
 		}
 		return nearest;
 	}
@@ -234,5 +234,5 @@ export class Checks {
 
 /** The exponents to drop if there is no room: the highest ones, which the search reaches last. */
 function highest(exponents: Iterable<number>): number[] {
-	return [...exponents].sort((one, other) => other - one).slice(0, CHECKS * SHARE_FREED);
+	return [...exponents].sort((one, other) => other - one).slice(0, CHECKS * EVICTION_FRACTION);
 }

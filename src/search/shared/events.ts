@@ -2,7 +2,7 @@
 import type { KeyFault } from "../../common/penalties.ts";
 import type { Journals } from "../journals/journals.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
-import type { HashedPage, Page } from "../page.ts";
+import type { HashedBatch, Batch } from "../batch.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
 import type { FactorRecord, ResidueRecord, WireRecord } from "../record.ts";
 
@@ -31,7 +31,7 @@ export interface SharedSearchDependencies {
 	/** Whether the decimal number is a proper divisor of 2^exponent - 1. */
 	readonly isFactor: (exponent: number, factor: string) => boolean;
 	/** Whether an outside source, such as GIMPS, lists the exponent as composite. This settles nothing here, but such exponents are tested last. */
-	readonly isSaidComposite?: (exponent: number) => boolean;
+	readonly isListedComposite?: (exponent: number) => boolean;
 }
 
 /** What SharedSearch passes on to its parts. Each part names in its own file which of these it uses. */
@@ -50,17 +50,17 @@ export interface PartDependencies extends SharedSearchDependencies {
 
 // Journals and partners
 
-/** What this node knows of the journal of one key. The pages themselves are in the node's database. */
+/** What this node knows of the journal of one key. The batches themselves are in the node's database. */
 export interface Journal {
 	readonly key: string;
 	/** A short name for the key while its journal is here; afterwards another key may get it. This node's own key has 0. */
 	readonly number: number;
 	readonly hashOfKey: number;
-	/** The number of the last page that is here; 0 if there is none. */
+	/** The number of the last batch that is here; 0 if there is none. */
 	readonly seq: number;
-	/** The hash of that page's text; empty if there is none. */
+	/** The hash of that batch's text; empty if there is none. */
 	readonly hash: string;
-	/** Bytes stored of the journal: the texts of its pages, and the proof of a fork. */
+	/** Bytes stored of the journal: the texts of its batches, and the proof of a fork. */
 	readonly bytes: number;
 	readonly trust: TrustLevel;
 	/** When this node last received something new that the key signed. */
@@ -76,10 +76,10 @@ export interface Partner {
 	readonly peer: number;
 }
 
-/** Two different pages that a key signed with the same number: the proof that it wrote two versions of its journal. */
+/** Two different batches that a key signed with the same number: the proof that it wrote two versions of its journal. */
 export interface Fork {
 	readonly key: string;
-	readonly pages: readonly [Page, Page];
+	readonly batches: readonly [Batch, Batch];
 }
 
 // Tests and proofs
@@ -96,29 +96,29 @@ export type ProofVerdict = { readonly type: "holds"; readonly res64: string } | 
 
 /** Each question by its type, with the answer. */
 interface Questions {
-	/** Checks signatures. The answers come in the order of the pages. */
-	readonly "verify-pages": [
-		{ readonly pages: readonly Page[] },
-		{ readonly type: "pages-verified"; readonly answers: readonly PageAnswer[] },
+	/** Checks signatures. The answers come in the order of the batches. */
+	readonly "verify-batches": [
+		{ readonly batches: readonly Batch[] },
+		{ readonly type: "batches-verified"; readonly answers: readonly VerifiedBatch[] },
 	];
 	/** Checks signatures. The answers come in the order of the leases. */
 	readonly "verify-leases": [
 		{ readonly leases: readonly SignedLease[] },
 		{ readonly type: "leases-verified"; readonly answers: readonly boolean[] },
 	];
-	readonly "read-pages": [{ readonly wants: readonly Want[] }, { readonly type: "pages-read" } & PagesRead];
+	readonly "read-batches": [{ readonly wants: readonly Want[] }, { readonly type: "batches-read" } & BatchesRead];
 	/** Reads a piece of a proof file from position `at`. The answer is empty if the file is not here. */
 	readonly "read-piece": [{ readonly hash: string; readonly at: number }, { readonly type: "piece-read"; readonly bytes: string }];
 }
 
-/** The hash and length of a page's text; null if the page's signature is invalid. */
-export type PageAnswer = { readonly hash: string; readonly bytes: number } | null;
+/** The hash and length of a batch's text; null if the batch's signature is invalid. */
+export type VerifiedBatch = { readonly hash: string; readonly bytes: number } | null;
 
-/** The pages that fit into one RESULT, the bytes of their texts, and the requests that remain. */
-export interface PagesRead {
-	readonly pages: readonly Page[];
+/** The batches that fit into one RESULT, the bytes of their texts, and the requests that remain. */
+export interface BatchesRead {
+	readonly batches: readonly Batch[];
 	readonly bytes: number;
-	readonly left: readonly Want[];
+	readonly remaining: readonly Want[];
 }
 
 type Question = { [Type in keyof Questions]: { readonly type: Type; readonly id: number } & Questions[Type][0] }[keyof Questions];
@@ -139,9 +139,9 @@ export type Ask = (
 export type SharedInput =
 	| Answer
 	/** The first input, exactly once. */
-	| { readonly type: "start"; readonly remembered: Remembered }
+	| { readonly type: "start"; readonly restored: RestoredSearch }
 	/** Records of the remembered journals. Each refers to its journal by the index in that list. Comes before "loaded". */
-	| { readonly type: "remembered-records"; readonly records: PackedRecords }
+	| { readonly type: "restored-records"; readonly records: PackedRecords }
 	/** Everything remembered has been passed on, so the search may begin. */
 	| { readonly type: "loaded" }
 	| { readonly type: "timer" }
@@ -150,15 +150,15 @@ export type SharedInput =
 	/** This node found a prime. It takes no new work until the next "search". */
 	| { readonly type: "pause" }
 	/** The node is asleep. It tests nothing until the next "search". */
-	| { readonly type: "rest" }
-	/** The node stops. Results that are not in a page yet are written. */
+	| { readonly type: "stop-search" }
+	/** The node stops. Results that are not in a batch yet are written. */
 	| { readonly type: "stop" }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }
 	/** Answers "await-drain": the link has sent everything that was queued. */
 	| { readonly type: "drained"; readonly link: number }
-	/** Whether the database works at present. While it does not, no more pages are requested. */
+	/** Whether the database works at present. While it does not, no more batches are requested. */
 	| { readonly type: "storage"; readonly works: boolean }
 	/** Answers "test". */
 	| { readonly type: "tested"; readonly exponent: number; readonly outcome: TestOutcome }
@@ -174,21 +174,21 @@ export type SharedInput =
 	| { readonly type: "factors-listed"; readonly factors: readonly Pick<FactorRecord, "exponent" | "factor">[] };
 
 /** What the database returns after a restart. */
-export interface Remembered {
+export interface RestoredSearch {
 	readonly journals: readonly Pick<Journal, "key" | "seq" | "hash" | "bytes">[];
 	readonly forks: readonly Fork[];
-	/** Whether the last pages of this node's own journal may be lost. Then it asks its peers for them before it writes a page. */
-	readonly isDoubtful: boolean;
+	/** Whether the last batches of this node's own journal may be lost. Then it asks its peers for them before it writes a batch. */
+	readonly needsRecovery: boolean;
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
-	readonly lease: RememberedLease | null;
+	readonly lease: StoredLease | null;
 	/** The trusted keys. */
 	readonly known: readonly string[];
 	/** The keys that published a false result. */
 	readonly wrong: readonly string[];
 }
 
-export interface RememberedLease {
+export interface StoredLease {
 	readonly number: number;
 	readonly cells: readonly number[];
 	/** Unix milliseconds. */
@@ -209,41 +209,41 @@ export type SharedOutput =
 	/** Another key had claimed the prime, and this node has confirmed it by a test or by checking a proof. */
 	| { readonly type: "confirmed"; readonly exponent: number }
 	/** Write-ahead: stored before any later message that depends on it is sent. isDurable: by then it even survives a power failure. */
-	| { readonly type: "keep"; readonly kept: Kept; readonly isDurable: boolean }
+	| { readonly type: "store"; readonly change: SearchChange; readonly isDurable: boolean }
 	| { readonly type: "send"; readonly to: readonly Partner[]; readonly payload: SharedPayload }
 	/** Asks for the input "drained" once the link has sent everything that is queued for it. It does not come if the link closes before. */
 	| { readonly type: "await-drain"; readonly link: number }
 	/** The peer on this link sent something with an invalid signature. */
 	| { readonly type: "bad-signature"; readonly link: number }
-	/** The peer on this link sent a page of a trusted key, which is a reason to keep the link. */
-	| { readonly type: "merit"; readonly link: number; readonly merit: { readonly kind: "useful" } }
+	/** The peer on this link sent a batch of a trusted key, which is a reason to keep the link. */
+	| { readonly type: "credit"; readonly link: number; readonly credit: { readonly kind: "useful" } }
 	/** Stores the next piece of a proof file. Position 0 begins the file again. */
-	| { readonly type: "keep-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
+	| { readonly type: "store-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
 	/** The file is complete and is to be checked. "proof-checked" answers it. If the proof is valid, the file stays here for others. */
 	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string }
 	/** Deletes an incomplete or invalid file, or this node's own file with that hash if it is not needed any more. */
 	| { readonly type: "drop-proof"; readonly hash: string }
 	| SharedEventOutput;
 
-export interface Kept {
+export interface SearchChange {
 	/** Keys whose journals are deleted. This happens before anything else here is stored. */
 	readonly dropKeys?: readonly string[] | undefined;
-	readonly pages?: readonly HashedPage[] | undefined;
+	readonly batches?: readonly HashedBatch[] | undefined;
 	readonly forks?: readonly Fork[] | undefined;
-	/** All results that are not in a page yet; replaces the list stored before. */
+	/** All results that are not in a batch yet; replaces the list stored before. */
 	readonly unwritten?: readonly WireRecord[];
 	/** The end of this node's own journal is known again: after the next start the peers need not be asked for it. */
-	readonly isJournalWhole?: true;
+	readonly isJournalRecovered?: true;
 	/** This node's own key, if no peer could be asked where its journal ends. The next start creates a new key. */
 	readonly givenUpKey?: string;
-	readonly lease?: RememberedLease;
+	readonly lease?: StoredLease;
 	readonly standing?: { readonly known: readonly string[]; readonly wrong: readonly string[] };
 }
 
 // Events, for the log and the statistics
 
 interface SharedEvents {
-	/** This node took cells to work on next. */
+	/** This node took blocks to work on next. */
 	readonly "run-taken": { readonly from: number; readonly to: number; readonly exponents: number };
 	/** A test was cancelled, because another node continues with it or has a result. done: how much of it was complete, from 0 to 1. */
 	readonly "test-given-up": { readonly exponent: number; readonly done: number; readonly why: "leased" | "settled" };
@@ -251,21 +251,21 @@ interface SharedEvents {
 	readonly "page-taken": {
 		readonly key: string;
 		readonly seq: number;
-		/** When the page was written, by its owner's clock: Unix seconds. */
+		/** When the batch was written, by its owner's clock: Unix seconds. */
 		readonly written: number;
 		readonly records: number;
 		/** The approximate number of squarings in its tests. */
 		readonly squarings: number;
 	};
-	/** A page was rejected: its signature is invalid, or it does not continue the journal. */
+	/** A batch was rejected: its signature is invalid, or it does not continue the journal. */
 	readonly "page-refused": { readonly peer: number; readonly key: string; readonly seq: number };
-	/** This node's own journal continues after the last page that its peers had. */
+	/** This node's own journal continues after the last batch that its peers had. */
 	readonly "journal-recovered": { readonly seq: number };
 	/** A key is trusted from now on, because enough of its results were confirmed. */
 	readonly "key-known": { readonly key: string };
 	/** A key published a false result. It is never trusted again. */
 	readonly "key-wrong": { readonly key: string; readonly fault: KeyFault; readonly exponent: number | null };
-	/** A key signed two different pages with the same number. It is never trusted again. */
+	/** A key signed two different batches with the same number. It is never trusted again. */
 	readonly "key-forked": { readonly key: string };
 	readonly "factor-refused": { readonly key: string; readonly exponent: number };
 	readonly "proof-verified": { readonly key: string; readonly exponent: number };

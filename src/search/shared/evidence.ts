@@ -1,12 +1,12 @@
 // Evaluates the records of all keys: which exponents are settled, and which keys are trusted. Residues of an untrusted key settle nothing, but postpone this
 // node's own tests of these exponents for a while, and some of them are tested again (checks.ts). Each method returns what follows for the search.
 import type { KeyFault } from "../../common/penalties.ts";
-import { weight } from "../grid.ts";
+import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { LONGEST_CHECK_MS } from "../limits.ts";
-import { type Page, recordsOf } from "../page.ts";
+import { MAX_TRUST_CHECK_MS } from "../limits.ts";
+import { type Batch, recordsOf } from "../batch.ts";
 import { type Proof, proofRecord } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, saysPrime, toWire } from "../record.ts";
 import { Checks, type Dispute } from "./checks.ts";
@@ -46,7 +46,7 @@ export class Evidence {
 		const { options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
-		const evaluator = { own: OWN, canTestSoon: (exponent: number) => secondsPerTest(exponent) * 1_000 <= LONGEST_CHECK_MS };
+		const evaluator = { own: OWN, canTestSoon: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS };
 		this.knowledge = new Knowledge({ from, to, evaluator });
 		this.knowledge.setTrusted(OWN, true);
 		this.postponed = new Postponed(secondsPerTest);
@@ -74,11 +74,11 @@ export class Evidence {
 		return (["LL", "PRP"] as const).find((kind) => kinds.has(kind));
 	}
 
-	takePage(now: number, { key, number }: Journal, page: Page): Consequences {
-		const records = recordsOf(page);
+	takeBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
+		const records = recordsOf(batch);
 		const tests = records.filter((record) => record.kind !== "factor" && record.isByProof !== true);
 		const work = { records: records.length, squarings: tests.reduce((sum, { exponent }) => sum + exponent, 0) };
-		this.#dependencies.emit(event("page-taken", { key, seq: page.seq, written: page.time, ...work }));
+		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, ...work }));
 		for (const record of records) if (!this.trust.isRejected(number)) this.#addFrom(now, number, record);
 		return this.#answer();
 	}
@@ -117,7 +117,7 @@ export class Evidence {
 		return this.#answer();
 	}
 
-	/** A key signed two different pages with one number. If it is this node's own, the journals have already stopped writing under it. */
+	/** A key signed two different batches with one number. If it is this node's own, the journals have already stopped writing under it. */
 	forked({ key, number, seq }: Journal): Consequences {
 		this.#dependencies.emit(number === OWN ? event("own-journal-forked", { seq }) : event("key-forked", { key }));
 		this.#reject(number, "two-histories", null);
@@ -288,7 +288,7 @@ export class Evidence {
 		trust.isDirty = false;
 		const keysOf = (keys: readonly number[]): string[] => keys.map((key) => this.#journalOf(key).key);
 		const standing = { known: keysOf(trust.trustedKeys), wrong: keysOf(trust.rejectedKeys) };
-		this.#dependencies.emit({ type: "keep", kept: { standing }, isDurable: false });
+		this.#dependencies.emit({ type: "store", change: { standing }, isDurable: false });
 	}
 
 	/** Restores which keys were trusted and which were rejected. */

@@ -2,9 +2,9 @@
 // held the exponent when its prime was first announced. A key that only heard of the prime is not among them. These witnesses record what they saw
 // in their signed journals, and nodes that join later go by that.
 import { dropOldest } from "../../common/drop-oldest.ts";
-import { cellOf } from "../grid.ts";
-import { ALONE_BELOW, LEASE_RECEIVED_MS, LEASE_SECONDS } from "../limits.ts";
-import { type Page, recordsOf } from "../page.ts";
+import { blockOf } from "../blocks.ts";
+import { MIN_SHARED_EXPONENT, LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS } from "../limits.ts";
+import { type Batch, recordsOf } from "../batch.ts";
 import { finderRecord, type FinderRecord, FINDERS_NAMED, findersIn, saysPrime, type WireRecord } from "../record.ts";
 import type { Leases } from "./leases.ts";
 import type { Journal, PartDependencies } from "./events.ts";
@@ -44,9 +44,9 @@ export class Finders {
 
 	/** Somebody claims that the exponent gives a prime. A key that leases the exponent only after this did not find it. */
 	claimed(now: number, exponent: number): void {
-		if (exponent < ALONE_BELOW || this.#observations.has(exponent)) return;
-		const keys = this.#hasReceivedLeases(now, LEASE_RECEIVED_MS) ? this.#holders(now, exponent) : [];
-		this.#observe(exponent, { keys, isSure: this.#hasReceivedLeases(now, LEASE_SECONDS * 1_000) });
+		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
+		const keys = this.#hasReceivedLeases(now, LEASE_PROPAGATION_MS) ? this.#holders(now, exponent) : [];
+		this.#observe(exponent, { keys, isSure: this.#hasReceivedLeases(now, MIN_LEASE_SECONDS * 1_000) });
 	}
 
 	/**
@@ -71,10 +71,10 @@ export class Finders {
 		return witnesses.reduce((sum, keys) => sum + (keys.includes(key) ? most - keys.indexOf(key) : 0), ownWord);
 	}
 
-	/** Reads what a page of another key's journal says of primes and their finders. */
-	read(now: number, journal: Journal, page: Page): void {
-		for (const { exponent } of recordsOf(page).filter(saysPrime)) this.claimed(now, exponent);
-		for (const record of page.records) {
+	/** Reads what a batch of another key's journal says of primes and their finders. */
+	read(now: number, journal: Journal, batch: Batch): void {
+		for (const { exponent } of recordsOf(batch).filter(saysPrime)) this.claimed(now, exponent);
+		for (const record of batch.records) {
 			const statement = findersIn(record);
 			if (statement !== null) this.addStatement(journal.number, statement);
 		}
@@ -116,7 +116,7 @@ export class Finders {
 	/** The other keys that lease the exponent: first those that may keep it from this node, then the earliest. Trusted keys are preferred. */
 	#holders(now: number, exponent: number): string[] {
 		const { journals, leases, trust } = this.#dependencies;
-		const { start } = cellOf(exponent);
+		const { start } = blockOf(exponent);
 		const reserves = (key: number): number => Number(leases.reserves(now, key, start));
 		const holders = leases.holders(start).toSorted((one, other) => reserves(other) - reserves(one));
 		const named = [...new Set([...holders.filter((key) => trust.isTrusted(key)), ...holders])].slice(0, FINDERS_NAMED);

@@ -1,18 +1,18 @@
 // Spreads leases by gossip. This node sends its own lease to some partners at once, and forwards each valid lease of others once, many in one message. A new
 // partner is sent all leases that have not ended. Leases with invalid signatures are not forwarded.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
-import { LEASES_IN_MESSAGE } from "../limits.ts";
+import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 import type { Journal, PartDependencies, Partner } from "./events.ts";
 import type { Leases } from "./leases.ts";
-import type { OwnCells } from "./own-cells.ts";
+import type { OwnBlocks } from "./own-blocks.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasListened" | "journals" | "random"> {
 	/** Takes in a lease with a valid signature. Returns the journal of its key; undefined if the lease changes nothing. */
 	readonly take: (now: number, lease: SignedLease) => Journal | undefined;
 	readonly leases: Pick<Leases, "active" | "latestOf">;
-	readonly own: Pick<OwnCells, "lease">;
+	readonly own: Pick<OwnBlocks, "lease">;
 }
 
 /** Random partners to which each node forwards a new lease. 2 of 1,000 nodes miss it and receive its renewal. */
@@ -72,7 +72,7 @@ export class LeaseGossip {
 	/** A partner has joined that knows this many leases. It is sent this node's lease, and all others if it knows few of them. */
 	welcome(partner: Partner, known: number): void {
 		const { own, leases } = this.#dependencies;
-		const isNewcomer = this.#known <= LEASES_IN_MESSAGE || known < SHARE_TO_KNOW * this.#known;
+		const isNewcomer = this.#known <= MAX_LEASES_PER_MESSAGE || known < SHARE_TO_KNOW * this.#known;
 		const others = isNewcomer ? [...leases.active].flatMap((key) => leases.latestOf(key) ?? []) : [];
 		this.#send([partner], own.lease === null ? others : [own.lease, ...others]);
 	}
@@ -154,7 +154,7 @@ export class LeaseGossip {
 
 	#send(to: readonly Partner[], leases: readonly SignedLease[]): void {
 		if (to.length === 0) return;
-		for (let at = 0; at < leases.length; at += LEASES_IN_MESSAGE)
-			this.#dependencies.emit({ type: "send", to, payload: { msg_type: "LEASE", data: leases.slice(at, at + LEASES_IN_MESSAGE) } });
+		for (let at = 0; at < leases.length; at += MAX_LEASES_PER_MESSAGE)
+			this.#dependencies.emit({ type: "send", to, payload: { msg_type: "LEASE", data: leases.slice(at, at + MAX_LEASES_PER_MESSAGE) } });
 	}
 }

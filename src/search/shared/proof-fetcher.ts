@@ -64,7 +64,7 @@ export class ProofFetcher {
 			if (hash !== proof.hash || from.link !== source?.link || at !== download.at) continue;
 			const expected = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
 			if (bytes.length !== charactersOf(expected)) return this.askNext(now, proof.exponent);
-			this.#dependencies.emit({ type: "keep-piece", hash, at, bytes });
+			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });
 			download.at += expected;
 			download.hasPieces = true;
 			if (download.at < proof.bytes) this.#ask(now, download, source);

@@ -1,9 +1,9 @@
 // Decides which proofs of other keys this node fetches and checks. A proof is a file that shows in a small part of the time of a PRP test that the test
 // was done correctly. Nodes take turns, so usually one of them checks each proof. A valid proof counts as a test by this node and decides against all
 // contradicting results. A key with an invalid proof loses all trust.
-import { keyHash, weight } from "../grid.ts";
-import { CHECKED_UP_TO, LONGEST_CHECK_MS, PAGE_EVERY_MS, PROOFS_AT_ONCE } from "../limits.ts";
-import type { Page } from "../page.ts";
+import { keyHash, weight } from "../blocks.ts";
+import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS, BATCH_INTERVAL_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
+import type { Batch } from "../batch.ts";
 import { type NamedProof, type Proof, proofsOf } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
 import type { CheckReason } from "./checks.ts";
@@ -67,11 +67,11 @@ export class Proofs {
 		return false;
 	}
 
-	/** Remembers the proofs in a page of another key, and when it is this node's turn to check each. */
-	offered(now: number, journal: Journal, page: Page): void {
+	/** Remembers the proofs in a batch of another key, and when it is this node's turn to check each. */
+	offered(now: number, journal: Journal, batch: Batch): void {
 		const { evidence } = this.#dependencies;
 		if (journal.number === OWN || evidence.trust.isRejected(journal.number)) return;
-		for (const proof of proofsOf(page)) {
+		for (const proof of proofsOf(batch)) {
 			const { exponent } = proof;
 			const said = evidence.knowledge.records(exponent).find(({ key, kind }) => key === journal.number && kind === "PRP");
 			if (said === undefined || said.res64 === null || !this.#isWorthIt(proof)) continue;
@@ -79,7 +79,7 @@ export class Proofs {
 			if (this.#offers.size >= PROOFS) this.#makeRoom();
 			// Every node checks the proof of a claimed prime.
 			const place = isResidueOfPrime("PRP", said.res64) ? 0 : this.#place(journal, exponent);
-			const turnAt = now + PAGE_EVERY_MS + PROOF_PATIENCE_MS * place;
+			const turnAt = now + BATCH_INTERVAL_MS + PROOF_PATIENCE_MS * place;
 			this.#offers.add({ ...proof, journal, res64: said.res64, turnAt, misses: 0 });
 		}
 	}
@@ -115,7 +115,7 @@ export class Proofs {
 	checked(now: number, exponent: number, verdict: ProofVerdict): Consequences | undefined {
 		const { offer, reason } = this.#jobs.get(exponent) ?? {};
 		if (offer === undefined) return undefined;
-		// The partner sent another file than the page describes. The next partner may have the right one.
+		// The partner sent another file than the batch describes. The next partner may have the right one.
 		if (verdict.type === "wrong-file") this.fetcher.askNext(now, exponent);
 		if (verdict.type === "failed") this.#replace(offer, reason ?? "double-check");
 		if (verdict.type === "wrong-file" || verdict.type === "failed") return undefined;
@@ -164,8 +164,8 @@ export class Proofs {
 		if (knowledge.state(proof.exponent) === "factored") return false;
 		const share = 2 ** -proof.power;
 		const checkMs = 1_000 * this.#dependencies.secondsPerTest(proof.exponent) * share;
-		if (checkMs <= LONGEST_CHECK_MS) return true;
-		const isNear = proof.exponent <= CHECKED_UP_TO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
+		if (checkMs <= MAX_TRUST_CHECK_MS) return true;
+		const isNear = proof.exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
 		return isNear && share <= PROOF_CHECK_SHARE;
 	}
 
@@ -174,12 +174,12 @@ export class Proofs {
 		const underWay = [...this.#jobs.values()].flatMap((job) => job.offer ?? []);
 		if (underWay.some((other) => other.journal === journal || other.hash === hash)) return false;
 		const isUntrusted = reason === null && !this.#dependencies.evidence.trust.isTrusted(journal.number);
-		return underWay.length < (isUntrusted ? PROOFS_AT_ONCE / 2 : PROOFS_AT_ONCE);
+		return underWay.length < (isUntrusted ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 
 	/**
-	 * How many nodes have their turn before this one: the trusted, working keys with a higher weight for this page and exponent (rendezvous hashing). The
-	 * owner of the page cannot choose them, because the weights depend on the hash of the page, and because new keys are not trusted.
+	 * How many nodes have their turn before this one: the trusted, working keys with a higher weight for this batch and exponent (rendezvous hashing). The
+	 * owner of the batch cannot choose them, because the weights depend on the hash of the batch, and because new keys are not trusted.
 	 */
 	#place({ number, hash }: Journal, exponent: number): number {
 		const { atWork, evidence, journals } = this.#dependencies;

@@ -5,8 +5,8 @@ import { event, type PartDependencies, type TestKind } from "./events.ts";
 
 type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
 
-/** Why an exponent is tested: it belongs to this node's own cells, or a result of another key is checked. */
-type TestReason = "own-cell" | CheckReason;
+/** Why an exponent is tested: it belongs to this node's own blocks, or a result of another key is checked. */
+type TestReason = "own-block" | CheckReason;
 
 /** kind: set for a check, whose residue is to be compared with others of that kind. */
 export interface Test {
@@ -46,7 +46,7 @@ export class RunningTests {
 	}
 
 	isCheck(exponent: number): boolean {
-		return this.#tests.has(exponent) && this.reasonOf(exponent) !== "own-cell";
+		return this.#tests.has(exponent) && this.reasonOf(exponent) !== "own-block";
 	}
 
 	/** Starts tests while there is room. next: returns one that is not running, or undefined if there is nothing to test. */
@@ -70,7 +70,7 @@ export class RunningTests {
 
 	/** Cancels the test of an own exponent because another node continues with it or has settled it. A check of the exponent continues. */
 	cancel(exponent: number, why: "leased" | "settled"): void {
-		if (this.reasonOf(exponent) !== "own-cell") return;
+		if (this.reasonOf(exponent) !== "own-block") return;
 		const { emit, secondsPerTest, shareDone } = this.#dependencies;
 		const done = shareDone(exponent);
 		if (done * secondsPerTest(exponent) >= WORTH_A_LINE_SECONDS)

@@ -2,11 +2,11 @@
 // the exponents by leases, publish their results in signed journals, and check each other's results. Each node tests the smallest exponents itself.
 import { Alone, type AloneInput } from "../alone.ts";
 import { exponentsAbove, isKnown } from "../exponents.ts";
-import { cellOf } from "../grid.ts";
+import { blockOf } from "../blocks.ts";
 import { Journals, type JournalsOutput } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { ALONE_BELOW } from "../limits.ts";
-import { type Page, recordsOf } from "../page.ts";
+import { MIN_SHARED_EXPONENT } from "../limits.ts";
+import { type Batch, recordsOf } from "../batch.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { factorLists, type FactorRecord } from "../record.ts";
 import type {
@@ -14,7 +14,7 @@ import type {
 	Journal,
 	PartDependencies,
 	Partner,
-	Remembered,
+	RestoredSearch,
 	SharedInput,
 	SharedOutput,
 	SharedSearchDependencies,
@@ -43,13 +43,13 @@ export class SharedSearch {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
-	/** Tests the exponents below ALONE_BELOW. Nobody publishes results of these. */
+	/** Tests the exponents below MIN_SHARED_EXPONENT. Nobody publishes results of these. */
 	readonly small: Alone;
-	/** All exponents up to this one are done, if it is below ALONE_BELOW. */
+	/** All exponents up to this one are done, if it is below MIN_SHARED_EXPONENT. */
 	#smallDone: number;
 	readonly #termination = new Termination(this);
 	/** What the database returned, until the search has begun. */
-	#remembered: Remembered | null = null;
+	#remembered: RestoredSearch | null = null;
 	#now = 0;
 	#isLoaded = false;
 	/** Since when it has listened to partners without a pause. For a while after that it has not received all leases. */
@@ -65,7 +65,7 @@ export class SharedSearch {
 
 	constructor(given: SharedSearchOptions, dependencies: SharedSearchDependencies) {
 		// A node that tests nothing leaves out the exponents that every node tests itself, since nobody publishes results of these.
-		const options = given.workers > 0 ? given : { ...given, from: Math.max(given.from, ALONE_BELOW) };
+		const options = given.workers > 0 ? given : { ...given, from: Math.max(given.from, MIN_SHARED_EXPONENT) };
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
 		this.journals = new Journals(options.key, {
@@ -90,7 +90,7 @@ export class SharedSearch {
 		this.scheduler = new Scheduler({ ...common, evidence, tests: this.tests });
 		this.finders = new Finders({ ...common, trust: evidence.trust, leases: this.scheduler.leases });
 		this.proofs = new Proofs({ ...common, evidence });
-		const small = { from: Math.max(3, from), to: Math.min(ALONE_BELOW - 1, to ?? ALONE_BELOW), testsAtOnce };
+		const small = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT), testsAtOnce };
 		this.#smallDone = small.from - 1;
 		this.small = new Alone(small, (exponent, isPrime) => {
 			this.#smallDone = exponent;
@@ -139,8 +139,8 @@ export class SharedSearch {
 		const { evidence, journals, proofs, scheduler, tests } = this;
 		switch (input.type) {
 			case "start":
-				return this.#start(now, input.remembered);
-			case "remembered-records":
+				return this.#start(now, input.restored);
+			case "restored-records":
 				return this.#rememberRecords(now, input.records);
 			case "loaded":
 				return this.#loaded(now);
@@ -152,18 +152,18 @@ export class SharedSearch {
 			case "pause":
 				this.#isPaused = true;
 				return;
-			case "rest":
+			case "stop-search":
 				return this.#rest();
 			case "stop":
 				this.#rest();
 				if (this.options.workers > 0) evidence.keepTrust();
 				return journals.writer.write(now);
 			case "tested":
-				if (input.exponent >= ALONE_BELOW) return this.#tested(now, input.exponent, input.outcome);
+				if (input.exponent >= MIN_SHARED_EXPONENT) return this.#tested(now, input.exponent, input.outcome);
 				return this.#toSmall(input);
 			case "test-failed":
 				this.#toSmall(input);
-				if (tests.ended(input.exponent, false) === "own-cell") scheduler.giveUp(now, [cellOf(input.exponent).start]);
+				if (tests.ended(input.exponent, false) === "own-block") scheduler.giveUp(now, [blockOf(input.exponent).start]);
 				return;
 			case "claim-test-started":
 				return tests.claimTestStarted(input.exponent);
@@ -219,14 +219,14 @@ export class SharedSearch {
 
 	// The start
 
-	#start(now: number, remembered: Remembered): void {
+	#start(now: number, remembered: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
 		this.#remembered = remembered;
 		// If the small exponents were done before, their primes are known without a test.
 		if ((remembered.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
 			for (const exponent of exponentsAbove(this.#smallDone)) {
-				if (exponent >= ALONE_BELOW) break;
+				if (exponent >= MIN_SHARED_EXPONENT) break;
 				evidence.knowledge.setOwnResult(exponent, isKnown(exponent));
 			}
 		}
@@ -291,13 +291,13 @@ export class SharedSearch {
 				return { ...check, kind: evidence.kindToCheck(exponent) };
 		}
 		const exponent = this.#isPaused ? undefined : scheduler.next(now);
-		return exponent === undefined ? undefined : { exponent, reason: "own-cell" };
+		return exponent === undefined ? undefined : { exponent, reason: "own-block" };
 	}
 
 	#rest(): void {
 		this.#isAwake = false;
-		this.#toSmall({ type: "rest" });
-		for (const { exponent, reason } of this.tests.rest()) if (reason !== "own-cell") this.evidence.checks.add(exponent, reason);
+		this.#toSmall({ type: "stop-search" });
+		for (const { exponent, reason } of this.tests.rest()) if (reason !== "own-block") this.evidence.checks.add(exponent, reason);
 		this.scheduler.own.rest();
 	}
 
@@ -320,7 +320,7 @@ export class SharedSearch {
 
 	/** The test of a peer's claim counts as this node's own, unless it tests nothing for the search. */
 	#claimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
-		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= ALONE_BELOW;
+		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
 		this.tests.claimTested(exponent, isUsed);
 		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#follow(now, this.evidence.tested(now, { ...outcome, exponent }, true));
 	}
@@ -351,21 +351,21 @@ export class SharedSearch {
 	}
 
 	#fromJournals(output: JournalsOutput): void {
-		if (output.type === "page") this.#pageAdded(this.#now, output.journal, output.page, output.link);
+		if (output.type === "batch") this.#batchAdded(this.#now, output.journal, output.batch, output.link);
 		else if (output.type === "forked") this.#follow(this.#now, this.evidence.forked(output.journal));
 		else if (output.type === "deleted") this.#journalsDeleted(output.journals);
 		else this.#emit(output);
 	}
 
-	#pageAdded(now: number, journal: Journal, page: Page, link: number): void {
+	#batchAdded(now: number, journal: Journal, batch: Batch, link: number): void {
 		const { evidence, finders, options, proofs, scheduler } = this;
 		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number)) evidence.trustUnchecked([journal.number]);
-		const consequences = evidence.takePage(now, journal, page);
+		const consequences = evidence.takeBatch(now, journal, batch);
 		scheduler.leases.delivered(now, journal.number, consequences.newResults);
 		this.#follow(now, consequences);
-		finders.read(now, journal, page);
-		if (options.workers > 0) proofs.offered(now, journal, page);
-		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "merit", link, merit: { kind: "useful" } });
+		finders.read(now, journal, batch);
+		if (options.workers > 0) proofs.offered(now, journal, batch);
+		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
 	}
 
 	#journalsDeleted(journals: readonly Journal[]): void {

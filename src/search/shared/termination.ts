@@ -5,7 +5,7 @@
 import { event, type SharedEventOutput } from "./events.ts";
 import type { SharedSearch } from "./shared-search.ts";
 
-/** When a whole range is finished, a node waits at most this long for others to end their work and fetch its pages. */
+/** When a whole range is finished, a node waits at most this long for others to end their work and fetch its batches. */
 const END_TIMEOUT_MS = 60_000;
 
 export class Termination {

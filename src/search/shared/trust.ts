@@ -1,7 +1,7 @@
-// Decides which keys this node trusts. At first it trusts only its own. Another key becomes trusted once trusted keys have confirmed TRUSTED_AFTER of its
-// results. A key that published a false result, or signed two different pages of its journal with one number, is never trusted again. Each node decides for
+// Decides which keys this node trusts. At first it trusts only its own. Another key becomes trusted once trusted keys have confirmed CONFIRMATIONS_FOR_TRUST of its
+// results. A key that published a false result, or signed two different batches of its journal with one number, is never trusted again. Each node decides for
 // itself.
-import { TRUSTED_AFTER } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
 import type { TrustLevel } from "./events.ts";
 
 /** The number of this node's key among the journals. */
@@ -12,7 +12,7 @@ export class Trust {
 	readonly #levels = new Map<number, TrustLevel>([[OWN, "trusted"]]);
 	/** Keys that were trusted before a restart. */
 	readonly #remembered = new Set<number>();
-	/** For each two keys, exponents for which they published the same residue; at most TRUSTED_AFTER. */
+	/** For each two keys, exponents for which they published the same residue; at most CONFIRMATIONS_FOR_TRUST. */
 	readonly #agreed = new Map<number, Map<number, number[]>>();
 	/** Whether anything has changed since the trusted and the rejected keys were last stored. */
 	isDirty = false;
@@ -47,7 +47,7 @@ export class Trust {
 		const confirmed = new Set<number>();
 		for (const [other, exponents] of this.#agreed.get(key) ?? []) {
 			if (this.isTrusted(other)) for (const exponent of exponents) confirmed.add(exponent);
-			if (confirmed.size >= TRUSTED_AFTER) break;
+			if (confirmed.size >= CONFIRMATIONS_FOR_TRUST) break;
 		}
 		return confirmed.size;
 	}
@@ -55,7 +55,7 @@ export class Trust {
 	/** Two keys published the same residue of the exponent. Returns the keys that become trusted by this. */
 	agreed(one: number, other: number, exponent: number): number[] {
 		const exponents = this.#agreed.get(one)?.get(other) ?? [];
-		if (exponents.length < TRUSTED_AFTER && !exponents.includes(exponent)) exponents.push(exponent);
+		if (exponents.length < CONFIRMATIONS_FOR_TRUST && !exponents.includes(exponent)) exponents.push(exponent);
 		this.#setAgreed(one, other, exponents);
 		this.#setAgreed(other, one, exponents);
 		return [...this.#trustIfConfirmed(one), ...this.#trustIfConfirmed(other)];
@@ -68,7 +68,7 @@ export class Trust {
 
 	/** Trusts an untrusted key if enough of its results are confirmed. Keys whose results it confirms may then become trusted too. */
 	#trustIfConfirmed(key: number): number[] {
-		if (!this.isUntrusted(key) || this.confirmed(key) < TRUSTED_AFTER) return [];
+		if (!this.isUntrusted(key) || this.confirmed(key) < CONFIRMATIONS_FOR_TRUST) return [];
 		this.#levels.set(key, "trusted");
 		this.isDirty = true;
 		return [key, ...[...this.#agreed.get(key)!.keys()].flatMap((other) => this.#trustIfConfirmed(other))];

@@ -55,7 +55,7 @@ export function playNetwork(respond: Respond): Trace {
 				const { claim } = output;
 				feed({ type: "verdict", claim, verdict: isKnown(claim.data) ? "prime" : "composite" });
 			} else if (output.type === "search") search(output.above);
-			else if (output.type === "rest") latestSearch++;
+			else if (output.type === "stop-search") latestSearch++;
 			else if (output.type === "event" && output.event === "peer-joined") addPeer(output.facts.peer);
 			else if (output.type === "event" && output.event === "peer-evicted")
 				peerChanges.push({ at: clock.now, node, peer: output.facts.peer - FIRST_ID, isAdded: false });

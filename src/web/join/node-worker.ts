@@ -10,7 +10,7 @@ import { idOfKey } from "../../protocol/links/key-proof.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
 import { dividesMersenne, isKnown, isMersenne, refutes } from "../../search/exponents.ts";
-import { bytesOf, textOf } from "../../search/page.ts";
+import { byteLength, batchText } from "../../search/batch.ts";
 import { leaseText } from "../../search/payloads.ts";
 import { LatestBroadcast, type PassingBroadcast } from "./passing-broadcast.ts";
 import { clock, engine, sendToEngine } from "./runtime.ts";
@@ -147,16 +147,16 @@ async function join({ url, name, peers, kernel, timedExponent, from, to, ttl, do
 			connections: createConnections(url, name, id),
 			storage: {
 				write: (records, _isDurable, done) => void keep(records, done),
-				"read-pages": ({ id: order, wants }) => feed({ type: "pages-read", id: order, ...storage.pages(wants) }),
+				"read-batches": ({ id: order, wants }) => feed({ type: "batches-read", id: order, ...storage.batches(wants) }),
 			},
 			signatures: {
 				verify: ({ id: order, key, text, sig }) => later({ type: "verified", id: order, isValid: verifyText(key, text, sig) }),
-				"verify-pages": ({ id: order, pages }) => {
-					const answers = pages.map((page) => {
-						const text = textOf(page);
-						return verifyText(page.key, text, page.sig) ? { hash: hashText(text), bytes: bytesOf(text) } : null;
+				"verify-batches": ({ id: order, batches }) => {
+					const answers = batches.map((batch) => {
+						const text = batchText(batch);
+						return verifyText(batch.key, text, batch.sig) ? { hash: hashText(text), bytes: byteLength(text) } : null;
 					});
-					later({ type: "pages-verified", id: order, answers });
+					later({ type: "batches-verified", id: order, answers });
 				},
 				"verify-leases": ({ id: order, leases }) => {
 					later({ type: "leases-verified", id: order, answers: leases.map((lease) => verifyText(lease.key, leaseText(lease), lease.sig)) });
@@ -170,7 +170,7 @@ async function join({ url, name, peers, kernel, timedExponent, from, to, ttl, do
 			// This node neither keeps nor checks proof files.
 			proofs: {
 				"read-piece": ({ id: order }) => later({ type: "piece-read", id: order, bytes: "" }),
-				"keep-piece": () => {},
+				"store-piece": () => {},
 				"check-proof": ({ exponent }) => later({ type: "proof-checked", exponent, verdict: { type: "failed" } }),
 				"drop-proof": () => {},
 			},
@@ -196,7 +196,7 @@ function createConnections(url: string, name: string, own: number) {
 			const text = JSON.stringify(wireForm(message));
 			for (const { link } of to) if (sockets.get(link)?.readyState === WebSocket.OPEN) sockets.get(link)!.send(text);
 		},
-		"hang-up": ({ link }: Extract<Output, { readonly type: "hang-up" }>) => sockets.get(link)?.close(),
+		"close-link": ({ link }: Extract<Output, { readonly type: "close-link" }>) => sockets.get(link)?.close(),
 		dial: ({ address }: Extract<Output, { readonly type: "dial" }>) => {
 			const [, id] = /^node-(\d+):1$/.exec(address) ?? [];
 			if (id === undefined) return later({ type: "dial-failed", address, reason: "a browser cannot open such a connection" });
@@ -217,7 +217,7 @@ function createConnections(url: string, name: string, own: number) {
 		},
 		"await-drain": ({ link }: Extract<Output, { readonly type: "await-drain" }>) => later({ type: "drained", link }),
 		trust: ignore,
-		merit: ignore,
+		credit: ignore,
 		ban: ignore,
 	};
 }
@@ -296,7 +296,7 @@ function observe(output: Output, secondsOf: (exponent: number) => number | null)
 		update({ primes: [...status.primes.filter((known) => known.exponent !== exponent), prime] });
 	} else if (output.type === "send") {
 		for (const { peer } of output.to) if (broadcasts.sent(output.message, peer, status.id)) update({ broadcast: broadcasts.latest });
-	} else if (output.type === "heard") {
+	} else if (output.type === "message-received") {
 		const primes = status.primes.map(({ exponent }) => exponent);
 		if (broadcasts.received(output.message, output.duplicate, primes, Date.now())) update({ broadcast: broadcasts.latest });
 	}

@@ -1,18 +1,25 @@
 // What a node in a browser keeps between visits: its key, the nodes' signed logs ("journals"), the primes that it accepted, and its unfinished test.
 // Everything is in memory while the page is open, and in IndexedDB for the next visit. Without IndexedDB, as in a private window, each visit starts with an empty database.
 import type { Records } from "../../node/driver.ts";
-import type { RememberedCore } from "../../node/events.ts";
-import type { PagesRead, Remembered } from "../../search/shared/events.ts";
+import type { RestoredCore } from "../../node/events.ts";
+import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
-import { PAGES_IN_MESSAGE, RESULT_BYTES } from "../../search/limits.ts";
-import { bytesOf, type HashedPage, type Page, recordsOf, textOf } from "../../search/page.ts";
+import { MAX_BATCHES_PER_MESSAGE, FULL_RESULT_BYTES } from "../../search/limits.ts";
+import { byteLength, type HashedBatch, type Batch, recordsOf, batchText } from "../../search/batch.ts";
 import { findersIn, packed } from "../../search/record.ts";
 import type { Want } from "../../search/payloads.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
 
 /** Everything that keep() stores except for the pages of the journals, of which there are many. It is stored as one value. */
-interface Notes extends Omit<Remembered, "journals" | "isDoubtful"> {
+interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery" | "forks"> {
+	readonly forks: readonly { readonly key: string; readonly pages: Fork["batches"] }[];
 	readonly primes: readonly AcceptedPrime[];
+}
+
+/** In IndexedDB, a batch is called a page. */
+interface StoredBatch {
+	readonly page: Batch;
+	readonly hash: string;
 }
 
 const DATABASE = "gimps-node";
@@ -20,7 +27,7 @@ const EMPTY: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [],
 
 export class BrowserStorage {
 	readonly #database: IDBDatabase | null;
-	readonly #journals = new Map<string, HashedPage[]>();
+	readonly #journals = new Map<string, HashedBatch[]>();
 	#notes: Notes = EMPTY;
 
 	private constructor(database: IDBDatabase | null) {
@@ -31,8 +38,8 @@ export class BrowserStorage {
 		const database = await openDatabase().catch(() => null);
 		const storage = new BrowserStorage(database);
 		if (database === null) return storage;
-		const pages: HashedPage[] = await answerOf(database.transaction("pages").objectStore("pages").getAll());
-		for (const hashed of pages) storage.#add(hashed);
+		const batches: StoredBatch[] = await answerOf(database.transaction("pages").objectStore("pages").getAll());
+		for (const { page, hash } of batches) storage.#add({ batch: page, hash });
 		storage.#notes = { ...EMPTY, ...((await storage.read("notes")) as Partial<Notes> | undefined) };
 		return storage;
 	}
@@ -52,23 +59,24 @@ export class BrowserStorage {
 		await endOf(transaction);
 	}
 
-	remembered(): RememberedCore {
+	remembered(): RestoredCore {
 		const { primes, ...search } = this.#notes;
-		const journals = [...this.#journals.values()].map((pages) => {
-			const { page, hash } = pages.at(-1)!;
-			return { key: page.key, seq: page.seq, hash, bytes: pages.reduce((sum, one) => sum + bytesOf(textOf(one.page)), 0) };
+		const journals = [...this.#journals.values()].map((batches) => {
+			const { batch, hash } = batches.at(-1)!;
+			return { key: batch.key, seq: batch.seq, hash, bytes: batches.reduce((sum, one) => sum + byteLength(batchText(one.batch)), 0) };
 		});
-		return { node: { primes, peers: [] }, search: { ...search, journals, isDoubtful: false } };
+		const forks = search.forks.map(({ key, pages }) => ({ key, batches: pages }));
+		return { node: { primes, peers: [] }, search: { ...search, forks, journals, needsRecovery: false } };
 	}
 
 	/** The records of the journals, in the order in which remembered() lists them. */
 	records(): PackedRecords {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
-		for (const [place, pages] of [...this.#journals.values()].entries())
-			for (const { page } of pages) {
-				for (const found of page.records.flatMap((wire) => findersIn(wire) ?? [])) finders.push({ ...found, key: place });
-				for (const record of recordsOf(page)) {
+		for (const [place, batches] of [...this.#journals.values()].entries())
+			for (const { batch } of batches) {
+				for (const found of batch.records.flatMap((wire) => findersIn(wire) ?? [])) finders.push({ ...found, key: place });
+				for (const record of recordsOf(batch)) {
 					const { kind, high, low, shift } = packed(record);
 					rows.push(place, record.exponent, kind, high, low, shift);
 				}
@@ -77,13 +85,13 @@ export class BrowserStorage {
 	}
 
 	/** Resolves when the records would survive the end of the browser. */
-	async keep({ dropKeys = [], pages = [], forks, lease, standing, primes, unwritten }: Records): Promise<void> {
+	async keep({ dropKeys = [], batches = [], forks = [], lease, standing, primes, unwritten }: Records): Promise<void> {
 		for (const key of dropKeys) this.#journals.delete(key);
-		const added = pages.filter((hashed) => this.#add(hashed));
+		const added = batches.filter((hashed) => this.#add(hashed));
 		const notes = this.#notes;
 		const replaced = new Set(primes?.map(({ exponent }) => exponent));
 		this.#notes = {
-			forks: forks === undefined ? notes.forks : [...notes.forks, ...forks],
+			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
 			lease: lease ?? notes.lease,
 			...(standing ?? { known: notes.known, wrong: notes.wrong }),
 			primes: [...notes.primes.filter(({ exponent }) => !replaced.has(exponent)), ...(primes ?? [])],
@@ -93,30 +101,30 @@ export class BrowserStorage {
 		const transaction = this.#database.transaction(["pages", "values"], "readwrite");
 		const stored = transaction.objectStore("pages");
 		for (const key of dropKeys) stored.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
-		for (const hashed of added) stored.put(hashed, [hashed.page.key, hashed.page.seq]);
+		for (const { batch, hash } of added) stored.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
 		transaction.objectStore("values").put(this.#notes, "notes");
 		await endOf(transaction);
 	}
 
 	/** As many of the wanted pages as one answer holds. */
-	pages(wants: readonly Want[]): PagesRead {
-		const read: Page[] = [];
+	batches(wants: readonly Want[]): BatchesRead {
+		const read: Batch[] = [];
 		let bytes = 0;
 		for (const [at, [key, from, count]] of wants.entries())
 			for (let seq = from; seq < from + count; seq++) {
-				const found = this.#journals.get(key)?.[seq - 1]?.page;
+				const found = this.#journals.get(key)?.[seq - 1]?.batch;
 				if (found === undefined) break;
-				if (bytes >= RESULT_BYTES || read.length >= PAGES_IN_MESSAGE)
-					return { pages: read, bytes, left: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
+				if (bytes >= FULL_RESULT_BYTES || read.length >= MAX_BATCHES_PER_MESSAGE)
+					return { batches: read, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
 				read.push(found);
-				bytes += bytesOf(textOf(found));
+				bytes += byteLength(batchText(found));
 			}
-		return { pages: read, bytes, left: [] };
+		return { batches: read, bytes, remaining: [] };
 	}
 
 	/** Pages of a key are added in their order, in which IndexedDB also returns them. False if the page is here already, or does not follow the last one. */
-	#add(hashed: HashedPage): boolean {
-		const { key, seq } = hashed.page;
+	#add(hashed: HashedBatch): boolean {
+		const { key, seq } = hashed.batch;
 		const journal = this.#journals.get(key) ?? [];
 		if (seq !== journal.length + 1) return false;
 		journal.push(hashed);

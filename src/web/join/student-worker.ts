@@ -128,7 +128,7 @@ function createLinks(id: number, caller: number) {
 			const text = JSON.stringify(wireForm(isFromPage ? { ...message, msg_originator: id } : message));
 			for (const { link } of to) if (open.has(link)) send({ type: "says", link, from: id, to: open.get(link)!, text });
 		},
-		"hang-up": ({ link }: Extract<Output, { readonly type: "hang-up" }>) => {
+		"close-link": ({ link }: Extract<Output, { readonly type: "close-link" }>) => {
 			if (!open.has(link)) return;
 			send({ type: "hangs up", link, from: id, to: open.get(link)! });
 			open.delete(link);
@@ -143,7 +143,7 @@ function createLinks(id: number, caller: number) {
 		},
 		"await-drain": ({ link }: Extract<Output, { readonly type: "await-drain" }>) => later({ type: "drained", link }),
 		trust: ignore,
-		merit: ignore,
+		credit: ignore,
 		ban: ignore,
 	};
 }

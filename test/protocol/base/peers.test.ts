@@ -5,7 +5,11 @@ import { Peers } from "../../../src/protocol/base/peers.ts";
 
 describe("the peer list", () => {
 	it("returns exactly the peers that have been silent for too long", async () => {
-		const step = fc.record({ id: fc.nat(8), pass: fc.nat(4_000), kind: fc.constantFrom("heard", "heard", "remove", "evict") });
+		const step = fc.record({
+			id: fc.nat(8),
+			pass: fc.nat(4_000),
+			kind: fc.constantFrom("message-received", "message-received", "remove", "evict"),
+		});
 		await fc.assert(
 			fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 				const peers = new Peers();
@@ -13,7 +17,7 @@ describe("the peer list", () => {
 				let now = 0;
 				for (const { id, pass, kind } of steps) {
 					now += pass;
-					if (kind === "heard") {
+					if (kind === "message-received") {
 						peers.markSeen(now, id, false);
 						lastSeenAt.set(id, now);
 					} else if (kind === "remove") {

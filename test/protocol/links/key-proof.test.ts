@@ -30,7 +30,7 @@ class Party {
 			challenge,
 			sign: (text) => signature(this.key, text),
 		});
-		this.feed({ type: "start", remembered: { primes: [], peers: [] } });
+		this.feed({ type: "start", restored: { primes: [], peers: [] } });
 	}
 
 	/** The link on which this node sends messages to the other. */

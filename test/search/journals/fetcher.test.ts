@@ -1,9 +1,9 @@
-// Tests which partner is asked for pages.
+// Tests which partner is asked for batches.
 import { expect, it } from "vitest";
 import { WANT_TIMEOUT_MS } from "../../../src/search/limits.ts";
 import { JournalsUnderTest, messagesIn } from "./played-partner.ts";
 
-it("a partner that announces pages and does not deliver them is afterwards asked only for pages that nobody else has", () => {
+it("a partner that announces batches and does not deliver them is afterwards asked only for batches that nobody else has", () => {
 	const node = new JournalsUnderTest();
 	const [silent, other] = [node.connect(1), node.connect(2)];
 	/** The requests within this time: the partner and the key. */

@@ -1,37 +1,37 @@
-// Tests which pages of other keys a node accepts, and what it announces.
+// Tests which batches of other keys a node accepts, and what it announces.
 import { expect, it } from "vitest";
 import type { JournalsOutput } from "../../../src/search/journals/journals.ts";
 import { HAVE_RATE } from "../../../src/protocol/limits.ts";
-import { PAGE_BYTES } from "../../../src/search/page.ts";
-import { JournalsUnderTest, pageOf, messagesIn } from "./played-partner.ts";
+import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
+import { JournalsUnderTest, batchOf, messagesIn } from "./played-partner.ts";
 
-it("a new page is stored and announced to the partners that have not announced it themselves", () => {
+it("a new batch is stored and announced to the partners that have not announced it themselves", () => {
 	const node = new JournalsUnderTest();
-	node.deliverPages();
+	node.deliverBatches();
 	const giver = node.connect(1);
 	node.connect(2);
 	node.announce(giver, ["other"], 3);
 	node.pass(5_000);
-	expect(node.all("page").map(({ page, link }) => [page.key, page.seq, link])).toEqual([1, 2, 3].map((seq) => ["other", seq, 1]));
-	expect(node.all("keep").flatMap(({ kept }) => kept.pages ?? [])).toHaveLength(3);
+	expect(node.all("batch").map(({ batch, link }) => [batch.key, batch.seq, link])).toEqual([1, 2, 3].map((seq) => ["other", seq, 1]));
+	expect(node.all("store").flatMap(({ change: kept }) => kept.batches ?? [])).toHaveLength(3);
 	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.heads.some(([key]) => key === "other"));
 	expect(announcements.map(({ to }) => to.map(({ link }) => link))).toEqual([[2]]);
 });
 
-/** The outputs for a signed page whose text has this length. */
+/** The outputs for a signed batch whose text has this length. */
 function outcomeOf(bytes: number): JournalsOutput["type"][] {
 	const node = new JournalsUnderTest();
-	node.deliverPages();
-	node.pageBytes = bytes;
+	node.deliverBatches();
+	node.batchBytes = bytes;
 	node.announce(node.connect(1), ["other"]);
 	return node.pass(1_000).map(({ type }) => type);
 }
 
-it("a page that is too long to be forwarded is rejected, even if its signature is valid", () => {
-	expect(outcomeOf(PAGE_BYTES)).toContain("keep");
-	expect(outcomeOf(PAGE_BYTES)).not.toContain("bad-signature");
-	expect(outcomeOf(PAGE_BYTES + 1)).toContain("bad-signature");
-	expect(outcomeOf(PAGE_BYTES + 1)).not.toContain("keep");
+it("a batch that is too long to be forwarded is rejected, even if its signature is valid", () => {
+	expect(outcomeOf(MAX_BATCH_BYTES)).toContain("store");
+	expect(outcomeOf(MAX_BATCH_BYTES)).not.toContain("bad-signature");
+	expect(outcomeOf(MAX_BATCH_BYTES + 1)).toContain("bad-signature");
+	expect(outcomeOf(MAX_BATCH_BYTES + 1)).not.toContain("store");
 });
 
 it("pages of a rejected key are neither requested nor accepted", () => {
@@ -40,9 +40,9 @@ it("pages of a rejected key are neither requested nor accepted", () => {
 	node.announce(partner, ["liar"], 3);
 	expect(messagesIn(node.pass(1_000), "WANT")).toHaveLength(1);
 	node.do(() => node.journals.trust(node.journals.admit(node.now, "liar")!, "rejected"));
-	node.deliver(partner, [pageOf("liar", 1)]);
+	node.deliver(partner, [batchOf("liar", 1)]);
 	node.announce(partner, ["liar"], 4);
-	expect([messagesIn(node.pass(30_000), "WANT"), node.all("page")]).toEqual([[], []]);
+	expect([messagesIn(node.pass(30_000), "WANT"), node.all("batch")]).toEqual([[], []]);
 });
 
 it("many forked keys are announced in one message", () => {
@@ -51,8 +51,8 @@ it("many forked keys are announced in one message", () => {
 	const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 	node.announce(partner, [], 0, keys);
 	for (const key of keys) {
-		const pages = ["one", "other"].map((word) => ({ ...pageOf(key, 1), records: [[300_007, word] as const] }));
-		node.deliver(partner, pages);
+		const batches = ["one", "other"].map((word) => ({ ...batchOf(key, 1), records: [[300_007, word] as const] }));
+		node.deliver(partner, batches);
 	}
 	expect(node.all("forked").map(({ journal }) => journal.key)).toEqual(keys);
 	node.pass(10_000);
@@ -61,12 +61,12 @@ it("many forked keys are announced in one message", () => {
 	expect(announcements.map(({ data }) => data.forks)).toEqual([keys]);
 });
 
-it("a node whose own key is forked writes no more pages under it", () => {
+it("a node whose own key is forked writes no more batches under it", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);
 	node.announce(partner, [], 0, ["own"]);
-	const pages = ["one", "other"].map((word) => ({ ...pageOf("own", 1), records: [[300_007, word] as const] }));
-	node.deliver(partner, pages);
+	const batches = ["one", "other"].map((word) => ({ ...batchOf("own", 1), records: [[300_007, word] as const] }));
+	node.deliver(partner, batches);
 	node.do(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
 	node.do(() => node.journals.writer.write(node.now));
 	node.pass(60_000);
@@ -76,8 +76,8 @@ it("a node whose own key is forked writes no more pages under it", () => {
 it("at the end of a search a node sends its final checksum, and earlier ones no more often than partners accept them", () => {
 	const node = new JournalsUnderTest();
 	node.connect(1);
-	const pages = 500;
-	for (let page = 0; page < pages; page++) {
+	const batches = 500;
+	for (let batch = 0; batch < batches; batch++) {
 		node.do(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
 		node.do(() => node.journals.writer.write(node.now));
 		node.do(() => node.journals.announcer.rangeFinished(node.now));
@@ -86,5 +86,5 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	node.pass(1_000);
 	const sums = messagesIn(node.outputs, "HAVE").flatMap(({ data }) => data.sum ?? []);
 	expect(sums.at(-1)).toBe(node.journals.table.sum);
-	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.eachSecond * pages * 10) / 1_000 + 5);
+	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.eachSecond * batches * 10) / 1_000 + 5);
 });

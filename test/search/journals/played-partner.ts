@@ -1,8 +1,8 @@
 // Runs the journals of a node in virtual time, with partners that the test plays. There is no cryptography: all signatures are valid, and the hash of a
-// page contains its key and number.
+// batch contains its key and number.
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
 import { Journals, type JournalsOutput } from "../../../src/search/journals/journals.ts";
-import type { Page } from "../../../src/search/page.ts";
+import type { Batch } from "../../../src/search/batch.ts";
 import type { Ask, Partner } from "../../../src/search/shared/events.ts";
 
 type Output<Type extends JournalsOutput["type"]> = Extract<JournalsOutput, { readonly type: Type }>;
@@ -11,7 +11,7 @@ export function hashOf(key: string, seq: number): string {
 	return seq === 0 ? "" : `page-${seq}-of-${key}`;
 }
 
-export function pageOf(key: string, seq: number): Page {
+export function batchOf(key: string, seq: number): Batch {
 	return { key, seq, prev: hashOf(key, seq - 1), time: 0, records: [[300_007, "X"]], sig: "" };
 }
 
@@ -47,19 +47,19 @@ export class JournalsUnderTest {
 	readonly journals: Journals;
 	/** All outputs so far. */
 	readonly outputs: JournalsOutput[] = [];
-	/** How many pages the node has signed. */
+	/** How many batches the node has signed. */
 	signed = 0;
 	now = 0;
-	/** The length that the text of each page is said to have. */
-	pageBytes = 1_000;
+	/** The length that the text of each batch is said to have. */
+	batchBytes = 1_000;
 	/** What is still to be done after the current call. */
 	readonly #next: (() => void)[] = [];
 
 	constructor(remembered: Partial<Parameters<Journals["remember"]>[1]> = {}) {
 		const answers: Answers = {
-			"verify-pages": ({ pages }) => ({
-				type: "pages-verified",
-				answers: pages.map(({ key, seq }) => ({ hash: hashOf(key, seq), bytes: this.pageBytes })),
+			"verify-batches": ({ batches }) => ({
+				type: "batches-verified",
+				answers: batches.map(({ key, seq }) => ({ hash: hashOf(key, seq), bytes: this.batchBytes })),
 			}),
 		};
 		this.journals = new Journals("own", {
@@ -77,7 +77,7 @@ export class JournalsUnderTest {
 			},
 		});
 		this.do(() => {
-			this.journals.remember(this.now, { journals: [], forks: [], isDoubtful: false, unwritten: [], ...remembered });
+			this.journals.remember(this.now, { journals: [], forks: [], needsRecovery: false, unwritten: [], ...remembered });
 			this.journals.start(this.now);
 		});
 	}
@@ -99,23 +99,23 @@ export class JournalsUnderTest {
 		return partner;
 	}
 
-	/** The partner announces that it has these journals up to this page, and proofs of these forks. */
+	/** The partner announces that it has these journals up to this batch, and proofs of these forks. */
 	announce(from: Partner, keys: readonly string[] = [], seq = 1, forks: readonly string[] = []): void {
 		const heads = keys.map((key) => headOf(key, seq, hashOf(key, seq)));
 		this.do(() => this.journals.have(this.now, from, { heads, forks }));
 	}
 
-	/** The partner sends these pages. */
-	deliver(from: Partner, pages: readonly Page[]): void {
-		this.do(() => this.journals.fetcher.received(this.now, from, pages));
+	/** The partner sends these batches. */
+	deliver(from: Partner, batches: readonly Batch[]): void {
+		this.do(() => this.journals.fetcher.received(this.now, from, batches));
 	}
 
-	/** From now on partners deliver all pages that are requested. */
-	deliverPages(): void {
+	/** From now on partners deliver all batches that are requested. */
+	deliverBatches(): void {
 		this.onOutput = (output) => {
 			for (const { to, data } of messagesIn([output], "WANT")) {
-				const pages = data.flatMap(([key, from, count]) => Array.from({ length: count }, (_, index) => pageOf(key, from + index)));
-				this.journals.fetcher.received(this.now, to[0]!, pages);
+				const batches = data.flatMap(([key, from, count]) => Array.from({ length: count }, (_, index) => batchOf(key, from + index)));
+				this.journals.fetcher.received(this.now, to[0]!, batches);
 			}
 		};
 	}

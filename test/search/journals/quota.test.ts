@@ -1,22 +1,22 @@
 // Tests how much is stored of the journals of other keys. docs/SEARCH.md names the limits.
 import { expect, test } from "vitest";
 import type { Journal, TrustLevel } from "../../../src/search/shared/events.ts";
-import { JOURNALS } from "../../../src/search/limits.ts";
-import { PAGE_BYTES } from "../../../src/search/page.ts";
+import { MAX_JOURNALS } from "../../../src/search/limits.ts";
+import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
 import { JournalsUnderTest, messagesIn } from "./played-partner.ts";
 
 const HOUR_S = 3_600;
 const MIB = 2 ** 20;
 const ENDLESS = 1_000_000;
 
-/** A node with a partner that delivers as many pages of the greatest length as are requested. */
+/** A node with a partner that delivers as many batches of the greatest length as are requested. */
 class Flooded extends JournalsUnderTest {
 	readonly partner;
 
 	constructor() {
 		super();
-		this.pageBytes = PAGE_BYTES;
-		this.deliverPages();
+		this.batchBytes = MAX_BATCH_BYTES;
+		this.deliverBatches();
 		this.partner = this.connect(1);
 	}
 
@@ -44,7 +44,7 @@ test("the journal of a trusted key may quickly reach a million records, and then
 	const node = new Flooded();
 	node.trust("trusted", "trusted");
 	const quickly = node.flood(["trusted"], 10)[0]!;
-	// A million records have some 64 bytes each, and a page with a single one has about 256.
+	// A million records have some 64 bytes each, and a batch with a single one has about 256.
 	expect(quickly).toBeGreaterThanOrEqual(64 * MIB);
 	const bytesEachSecond = (node.flood(["trusted"], HOUR_S)[0]! - quickly) / HOUR_S;
 	expect(bytesEachSecond).toBeGreaterThan(128);
@@ -66,26 +66,26 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	const node = new Flooded();
 	const levels = ["rejected", "untrusted", "confirmed", "trusted"] as const;
 	for (const level of levels)
-		for (let index = 0; index < JOURNALS / 5; index++) node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
+		for (let index = 0; index < MAX_JOURNALS / 5; index++) node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
 	const isHere = (key: string): boolean => node.journals.table.find(key) !== undefined;
 	const left = (): number[] =>
-		levels.map((level) => Array.from({ length: JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isHere).length);
+		levels.map((level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isHere).length);
 	const isTrustedLeft = (): boolean => isHere("trusted 0");
-	for (let index = 0; index < JOURNALS / 3; index++) node.admit(`new ${index}`);
+	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`new ${index}`);
 	const [rejected, untrusted, confirmed] = left();
-	expect(rejected).toBeLessThan(JOURNALS / 5);
-	expect([untrusted, confirmed, isTrustedLeft()]).toEqual([JOURNALS / 5, JOURNALS / 5, true]);
-	for (let index = 0; index < JOURNALS / 3; index++) node.admit(`newer ${index}`);
+	expect(rejected).toBeLessThan(MAX_JOURNALS / 5);
+	expect([untrusted, confirmed, isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5, true]);
+	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`newer ${index}`);
 	expect(left()[0]).toBe(0);
-	expect([left()[2], isTrustedLeft()]).toEqual([JOURNALS / 5, true]);
-	expect(node.journals.table.size).toBeLessThanOrEqual(JOURNALS);
+	expect([left()[2], isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, true]);
+	expect(node.journals.table.size).toBeLessThanOrEqual(MAX_JOURNALS);
 	// Each deletion is reported once, so that the search and the database delete the journal too.
 	const gone = node.all("deleted").flatMap(({ journals }) => journals.map(({ key }) => key));
 	expect(new Set(gone).size).toBe(gone.length);
-	expect(node.all("keep").flatMap(({ kept }) => kept.dropKeys ?? [])).toEqual(gone);
+	expect(node.all("store").flatMap(({ change: kept }) => kept.dropKeys ?? [])).toEqual(gone);
 });
 
-test("the journals of untrusted keys stay within a common limit, and a deleted one is fetched again only when it has new pages", () => {
+test("the journals of untrusted keys stay within a common limit, and a deleted one is fetched again only when it has new batches", () => {
 	const node = new Flooded();
 	const keys = Array.from({ length: 40 }, (_, index) => `untrusted ${index}`);
 	node.flood(keys, 60);

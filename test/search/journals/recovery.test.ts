@@ -5,18 +5,18 @@ import { JournalsUnderTest } from "./played-partner.ts";
 const MINUTE_MS = 60_000;
 const RECORD = [300_007, "F", "7"] as const;
 
-/** A node that has a result to write, and may have announced pages that it does not have any more. */
+/** A node that has a result to write, and may have announced batches that it does not have any more. */
 function inDoubt(): JournalsUnderTest {
-	const node = new JournalsUnderTest({ isDoubtful: true });
-	node.deliverPages();
+	const node = new JournalsUnderTest({ needsRecovery: true });
+	node.deliverBatches();
 	node.do(() => node.journals.writer.add(node.now, RECORD));
 	return node;
 }
 
-/** The numbers of the node's own pages: those that it wrote, and those that it got back from peers. */
+/** The numbers of the node's own batches: those that it wrote, and those that it got back from peers. */
 function kept(node: JournalsUnderTest): { readonly written: number[]; readonly recovered: number[] } {
 	const written = node.all("event").flatMap((output) => (output.event === "page-written" ? [output.facts.seq] : []));
-	return { written, recovered: node.all("page").flatMap(({ page }) => (page.key === "own" ? [page.seq] : [])) };
+	return { written, recovered: node.all("batch").flatMap(({ batch }) => (batch.key === "own" ? [batch.seq] : [])) };
 }
 
 it("without a peer the node gives up its key, and stores its results until they can be written under a new one", () => {
@@ -25,13 +25,13 @@ it("without a peer the node gives up its key, and stores its results until they 
 	expect(node.journals.isKeySpent).toBe(false);
 	node.pass(MINUTE_MS);
 	expect([node.journals.isKeySpent, kept(node)]).toEqual([true, { written: [], recovered: [] }]);
-	const notes = node.all("keep").map((output) => output.kept);
+	const notes = node.all("store").map((output) => output.change);
 	expect(notes).toEqual([{ unwritten: [RECORD] }, { givenUpKey: "own" }]);
 
 	const next = new JournalsUnderTest({ unwritten: notes[0]!.unwritten! });
 	next.pass(1_000);
-	const [page, ...others] = next.all("keep").map((output) => output.kept);
-	expect(page).toMatchObject({ pages: [{ page: { seq: 1, records: [RECORD] } }], unwritten: [] });
+	const [batch, ...others] = next.all("store").map((output) => output.change);
+	expect(batch).toMatchObject({ batches: [{ batch: { seq: 1, records: [RECORD] } }], unwritten: [] });
 	expect(others).toEqual([]);
 });
 
@@ -41,7 +41,7 @@ it("a result that arrives while the stored ones are written is not stored as unw
 		node.journals.writer.write(node.now);
 		node.journals.writer.add(node.now, [300_023, "F", "7"]);
 	});
-	expect(node.all("keep").map((output) => output.kept.unwritten)).toEqual([[]]);
+	expect(node.all("store").map((output) => output.change.unwritten)).toEqual([[]]);
 });
 
 it("if a peer connects late, the node keeps its key after all", () => {
@@ -58,10 +58,10 @@ it("if no peer knows the journal, the node begins it after a while, and does not
 	node.pass(MINUTE_MS);
 	expect(kept(node)).toEqual({ written: [1], recovered: [] });
 	expect(node.all("event").map(({ event }) => event)).not.toContain("journal-recovered");
-	expect(node.all("keep").some((output) => output.kept.isJournalWhole)).toBe(true);
+	expect(node.all("store").some((output) => output.change.isJournalRecovered)).toBe(true);
 });
 
-it("the node continues its journal after the last page that a peer has", () => {
+it("the node continues its journal after the last batch that a peer has", () => {
 	const node = inDoubt();
 	node.announce(node.connect(1), ["own"], 20);
 	node.pass(MINUTE_MS);

@@ -1,22 +1,26 @@
-// Tests that partners are served in turn, each as fast as it receives, and all together at a limited rate. There is no database: all requested pages
+// Tests that partners are served in turn, each as fast as it receives, and all together at a limited rate. There is no database: all requested batches
 // exist and have the same size.
 import { expect, it } from "vitest";
 import type { Want } from "../../../src/search/payloads.ts";
 import { Journals, type JournalsOutput } from "../../../src/search/journals/journals.ts";
-import { PAGES_WANTED, WANTS_IN_MESSAGE } from "../../../src/search/limits.ts";
-import { PAGE_BYTES } from "../../../src/search/page.ts";
-import type { PagesRead } from "../../../src/search/shared/events.ts";
+import { MAX_BATCHES_PER_WANT, MAX_WANTS_PER_MESSAGE } from "../../../src/search/limits.ts";
+import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
+import type { BatchesRead } from "../../../src/search/shared/events.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
-import { answering, pageOf, messagesIn } from "./played-partner.ts";
+import { answering, batchOf, messagesIn } from "./played-partner.ts";
 
-/** The most that one message can request: 16 MB if the pages have the greatest length. */
-const GREEDY: readonly Want[] = Array.from({ length: WANTS_IN_MESSAGE }, (_, journal) => [`journal ${journal}`, 1, PAGES_WANTED]);
+/** The most that one message can request: 16 MB if the batches have the greatest length. */
+const GREEDY: readonly Want[] = Array.from({ length: MAX_WANTS_PER_MESSAGE }, (_, journal) => [
+	`journal ${journal}`,
+	1,
+	MAX_BATCHES_PER_WANT,
+]);
 const READ_MS = 0.5;
 
 class ServerUnderTest {
 	readonly clock = new Clock();
 	readonly #journals: Journals;
-	/** How many pages were sent on each link. */
+	/** How many batches were sent on each link. */
 	readonly given = new Map<number, number>();
 	/** The links that receive what is sent. The others are blocked. */
 	readonly #taking: ReadonlySet<number>;
@@ -28,11 +32,16 @@ class ServerUnderTest {
 			sign: () => "",
 			hash: () => "",
 			isConfirmed: () => false,
-			ask: answering({ "read-pages": ({ wants }) => read(wants) }, (answer) => this.clock.in(READ_MS, () => answer(this.clock.now))),
+			ask: answering({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.in(READ_MS, () => answer(this.clock.now))),
 			emit: (output) => this.#perform(output),
 		});
-		const journals = GREEDY.map(([key]) => ({ key, seq: PAGES_WANTED, hash: "hash", bytes: PAGES_WANTED * PAGE_BYTES }));
-		this.#journals.remember(0, { journals, forks: [], isDoubtful: false, unwritten: [] });
+		const journals = GREEDY.map(([key]) => ({
+			key,
+			seq: MAX_BATCHES_PER_WANT,
+			hash: "hash",
+			bytes: MAX_BATCHES_PER_WANT * MAX_BATCH_BYTES,
+		}));
+		this.#journals.remember(0, { journals, forks: [], needsRecovery: false, unwritten: [] });
 		for (let link = 1; link <= links; link++) this.#journals.partners.linked({ link, peer: link });
 	}
 
@@ -40,12 +49,12 @@ class ServerUnderTest {
 		this.#journals.server.wanted(this.clock.now, { link, peer: link }, wants);
 	}
 
-	/** How many pages the link has received. */
+	/** How many batches the link has received. */
 	of(link: number): number {
 		return this.given.get(link) ?? 0;
 	}
 
-	/** These links request pages without pause. The journals are woken four times a second. */
+	/** These links request batches without pause. The journals are woken four times a second. */
 	run(forMs: number, asking: readonly number[] = []): void {
 		const { clock } = this;
 		for (const end = clock.now + forMs; clock.now < end; clock.runUntil(Math.min(end, clock.now + 250))) {
@@ -61,21 +70,21 @@ class ServerUnderTest {
 	}
 }
 
-/** A message has room for only one page of the greatest length. */
-function read([want, ...others]: readonly Want[]): PagesRead & { readonly type: "pages-read" } {
-	const [key, seq, pages] = want!;
-	const left: readonly Want[] = pages === 1 ? others : [[key, seq + 1, pages - 1], ...others];
-	return { type: "pages-read", pages: [pageOf(key, seq)], bytes: PAGE_BYTES, left };
+/** A message has room for only one batch of the greatest length. */
+function read([want, ...others]: readonly Want[]): BatchesRead & { readonly type: "batches-read" } {
+	const [key, seq, batches] = want!;
+	const left: readonly Want[] = batches === 1 ? others : [[key, seq + 1, batches - 1], ...others];
+	return { type: "batches-read", batches: [batchOf(key, seq)], bytes: MAX_BATCH_BYTES, remaining: left };
 }
 
 it("a partner that requests 16 MB gets one message, and the next one only after it has received that", () => {
 	const server = new ServerUnderTest(2, [2]);
 	for (const link of [1, 2]) server.ask(link, GREEDY);
 	server.run(1_000);
-	expect([server.of(1), server.of(2)]).toEqual([1, WANTS_IN_MESSAGE * PAGES_WANTED]);
+	expect([server.of(1), server.of(2)]).toEqual([1, MAX_WANTS_PER_MESSAGE * MAX_BATCHES_PER_WANT]);
 });
 
-it("a partner gets a page in its turn, even if others request pages without end", () => {
+it("a partner gets a batch in its turn, even if others request batches without end", () => {
 	const flooding = Array.from({ length: 20 }, (_, index) => index + 2);
 	const server = new ServerUnderTest(21, flooding);
 	server.run(10_000, flooding);
@@ -91,9 +100,9 @@ it("after a burst, all partners together are served at a limited rate", () => {
 	let before = 0;
 	const [first, second, third] = Array.from({ length: 3 }, () => {
 		server.run(10_000, asking);
-		const pages = asking.map((link) => server.of(link));
-		expect(Math.min(...pages)).toBeGreaterThan(0.9 * Math.max(...pages));
-		const all = pages.reduce((sum, each) => sum + each, 0);
+		const batches = asking.map((link) => server.of(link));
+		expect(Math.min(...batches)).toBeGreaterThan(0.9 * Math.max(...batches));
+		const all = batches.reduce((sum, each) => sum + each, 0);
 		const sent = all - before;
 		before = all;
 		return sent;

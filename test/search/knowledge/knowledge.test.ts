@@ -10,7 +10,7 @@ import { packedRecords } from "./records.ts";
 
 const KEYS = 4;
 const WIDTH = 160;
-/** Ranges to search: at the beginning, where blocks end and where cells change their width. */
+/** Ranges to search: at the beginning, where blocks end and where blocks change their width. */
 const STARTS = [2, 8_100, 16_300, 130_980, 1_000_000] as const;
 const RESIDUES = ["0000000000000000", "0000000000000001", "0000000100000000", "00000001FFFFFFFF", "FFFFFFFF00000001"] as const;
 
@@ -120,16 +120,16 @@ class Pair {
 		for (const exponent of within({ start, end })) expect(known.state(exponent), String(exponent)).toBe(oracle.state(exponent));
 		expect(known.frontier).toBe(oracle.frontier(end));
 		expect(known.isSettled).toBe(oracle.frontier(end) === null);
-		const cells = oracle.openCells(end);
-		expect(known.openCells(cells.length, () => false)).toEqual(cells);
-		expect(known.openCells(1, (cell) => cell === cells[0]?.start)).toEqual(known.openCells(2, () => false).slice(1));
+		const blocks = oracle.openBlocks(end);
+		expect(known.openBlocks(blocks.length, () => false)).toEqual(blocks);
+		expect(known.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(known.openBlocks(2, () => false).slice(1));
 	}
 
 	/** Compares summaries that are exact only after all exponents have been checked. */
 	compareDisplays(): void {
 		const { known, oracle } = this;
 		const [start, end] = [this.#start, this.#start + WIDTH];
-		known.openCells(1, (cell) => cell < end + 1_024);
+		known.openBlocks(1, (block) => block < end + 1_024);
 		expect(known.gaps(Infinity)).toEqual(oracle.gaps(end + WIDTH));
 		expect(known.gaps(2)).toEqual(oracle.gaps(end + WIDTH).slice(0, 2));
 		const bounds = [Math.max(oracle.from, start), start + 31.5, start + 32, end].sort((a, b) => a - b);
@@ -171,7 +171,7 @@ describe("Knowledge", () => {
 				for (const by of [0, 1, 2, 3]) two.setTrusted(by, counting.includes(by));
 				const three = new Knowledge({ from: start });
 				for (const by of counting) three.setTrusted(by, true);
-				three.addPacked(batchOf(start, other), Uint32Array.of(3, 2, 1, 0));
+				three.addPacked(chunkOf(start, other), Uint32Array.of(3, 2, 1, 0));
 				const [seen, ...others] = [one, two, three].map((known) => viewOf(known, start));
 				for (const view of others) expect(view).toEqual(seen);
 			}),
@@ -202,12 +202,12 @@ describe("Knowledge", () => {
 		for (const exponent of primesBetween(100_000, 200_001)) if (!refutes(exponent)) known.setOwnResult(exponent, false);
 		expect(known.isSettled).toBe(true);
 		expect(known.frontier).toBeNull();
-		expect(known.openCells(10, () => false)).toEqual([]);
+		expect(known.openBlocks(10, () => false)).toEqual([]);
 	});
 
 	it("has no open exponents above the largest one that can be tested", () => {
 		const known = new Knowledge({ from: LARGEST_EXPONENT - 100 });
-		const open = known.openCells(100, () => false).flatMap((cell) => cell.open);
+		const open = known.openBlocks(100, () => false).flatMap((block) => block.open);
 		expect(open).toEqual(within({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter((exponent) => !refutes(exponent)));
 	});
 
@@ -234,19 +234,19 @@ describe("Knowledge", () => {
 		for (let by = 0; by < 100; by++) known.setTrusted(by, true);
 		// Four of five primes, because about so many pass the quick check.
 		const exponents = primesBetween(3, 19_500_000).filter((_, index) => index % 5 !== 0);
-		const batch = packedRecords(Uint32Array.from(exponents.slice(0, 1_000_000)), 1_050_000);
+		const chunk = packedRecords(Uint32Array.from(exponents.slice(0, 1_000_000)), 1_050_000);
 		known.addPacked(
-			batch,
+			chunk,
 			Uint32Array.from({ length: 100 }, (_, by) => by),
 		);
 		expect(known.size.records).toBe(1_050_000);
-		known.openCells(40_000, () => false);
+		known.openBlocks(40_000, () => false);
 		expect(known.size.bytes).toBeLessThan(64_000_000);
 	});
 });
 
 /** The same records as the database returns them, with the keys numbered in reverse. */
-function batchOf(start: number, set: readonly (Step & { type: "add" })[]): PackedRecords {
+function chunkOf(start: number, set: readonly (Step & { type: "add" })[]): PackedRecords {
 	const rows = set.flatMap((step) => {
 		const record = recordAt(start, step);
 		const { kind: kindNumber, high, low, shift } = packed(record);
@@ -260,7 +260,7 @@ function viewOf(known: Knowledge, start: number): unknown {
 	const exponents = within({ start, end: start + 2 * WIDTH });
 	return {
 		frontier: known.frontier,
-		cells: known.openCells(20, () => false),
+		cells: known.openBlocks(20, () => false),
 		exponents: exponents.map((exponent) => [exponent, known.state(exponent), known.records(exponent)]),
 	};
 }

@@ -4,7 +4,7 @@ import { candidates, packedRecords } from "./records.ts";
 
 const EXPONENTS = 1_000_000;
 const RECORDS = 1_050_000;
-const OPEN_CELLS = 40_000;
+const OPEN_BLOCKS = 40_000;
 
 function timed<Result>(name: string, work: () => Result, times = 1): Result {
 	const before = process.threadCpuUsage();
@@ -16,25 +16,25 @@ function timed<Result>(name: string, work: () => Result, times = 1): Result {
 }
 
 const exponents = timed("list the candidates", () => candidates(EXPONENTS));
-const batch = packedRecords(exponents, RECORDS);
+const chunk = packedRecords(exponents, RECORDS);
 const keys = Uint32Array.from({ length: 100 }, (_, key) => key);
 
 const knowledge = new Knowledge({});
 for (const key of keys) knowledge.setTrusted(key, true);
-timed(`add ${RECORDS} records`, () => knowledge.addPacked(batch, keys));
+timed(`add ${RECORDS} records`, () => knowledge.addPacked(chunk, keys));
 const { bytes } = knowledge.size;
 console.log(`${knowledge.size.records} records in ${(bytes / 1e6).toFixed(1)} MB, ${(bytes / RECORDS).toFixed(1)} bytes each`);
 
 timed("find the lowest open exponent", () => knowledge.frontier);
 console.log(`${knowledge.frontier}; ${(knowledge.size.bytes / 1e6).toFixed(1)} MB`);
 
-timed(`find the first ${OPEN_CELLS} open cells`, () => {
-	while (knowledge.openCells(OPEN_CELLS, () => false).length < OPEN_CELLS);
+timed(`find the first ${OPEN_BLOCKS} open cells`, () => {
+	while (knowledge.openBlocks(OPEN_BLOCKS, () => false).length < OPEN_BLOCKS);
 });
-const cells = timed(`open cells, ${OPEN_CELLS} of them`, () => knowledge.openCells(OPEN_CELLS, () => false), 20);
-const taken = new Set(cells.map(({ start }) => start));
-timed(`open cells, 8 behind ${OPEN_CELLS} that are skipped`, () => knowledge.openCells(8, (start) => taken.has(start)), 20);
-const open = cells.flatMap((cell) => cell.open);
+const blocks = timed(`open cells, ${OPEN_BLOCKS} of them`, () => knowledge.openBlocks(OPEN_BLOCKS, () => false), 20);
+const taken = new Set(blocks.map(({ start }) => start));
+timed(`open cells, 8 behind ${OPEN_BLOCKS} that are skipped`, () => knowledge.openBlocks(8, (start) => taken.has(start)), 20);
+const open = blocks.flatMap((block) => block.open);
 timed("add a page of 400 records near the frontier", () => {
 	for (let row = 0; row < 400; row++) knowledge.add(0, { kind: "LL", exponent: open[row * 7]!, res64: "0123456789ABCDEF", shift: 0 });
 });

@@ -1,9 +1,9 @@
 // A simple and slow model of Knowledge, with which the tests compare it. It keeps all records in a list, and computes every answer from that by the
 // rules.
 import { isPrime, refutes } from "../../../src/search/exponents.ts";
-import { type Cell, cellOf } from "../../../src/search/grid.ts";
+import { type Block, blockOf } from "../../../src/search/blocks.ts";
 import type { Column } from "../../../src/search/knowledge/exponent-states.ts";
-import type { OpenCell } from "../../../src/search/knowledge/knowledge.ts";
+import type { OpenBlock } from "../../../src/search/knowledge/knowledge.ts";
 import { type ResultRecord, saysPrime } from "../../../src/search/record.ts";
 
 interface Entry {
@@ -72,31 +72,31 @@ export class Oracle {
 		return null;
 	}
 
-	/** The cells with exponents that need a test, up to the end. */
-	openCells(end: number): OpenCell[] {
-		const cells: OpenCell[] = [];
-		for (let cell = cellOf(this.from); cell.start < end; cell = cellOf(cell.end)) {
-			const open = within(cell).filter((exponent) => this.#isWanted(exponent));
-			if (open.length > 0) cells.push({ ...cell, open });
+	/** The blocks with exponents that need a test, up to the end. */
+	openBlocks(end: number): OpenBlock[] {
+		const blocks: OpenBlock[] = [];
+		for (let block = blockOf(this.from); block.start < end; block = blockOf(block.end)) {
+			const open = within(block).filter((exponent) => this.#isWanted(exponent));
+			if (open.length > 0) blocks.push({ ...block, open });
 		}
-		return cells;
+		return blocks;
 	}
 
-	/** The intervals of cells that need tests, below the highest exponent with a result. */
-	gaps(end: number): Cell[] {
+	/** The intervals of blocks that need tests, below the highest exponent with a result. */
+	gaps(end: number): Block[] {
 		const frontier = this.frontier(end);
 		const settled = within({ start: this.from, end: Math.min(end, this.to + 1) }).filter((exponent) =>
 			SETTLED.includes(this.state(exponent)),
 		);
 		const highest = settled.at(-1);
 		if (frontier === null || highest === undefined) return [];
-		const gaps: Cell[] = [];
+		const gaps: Block[] = [];
 		let isOpen = false;
-		for (let cell = cellOf(frontier); cell.end <= cellOf(highest).start; cell = cellOf(cell.end)) {
-			const states = within(cell).map((exponent) => this.state(exponent));
+		for (let block = blockOf(frontier); block.end <= blockOf(highest).start; block = blockOf(block.end)) {
+			const states = within(block).map((exponent) => this.state(exponent));
 			const isUnsettled = states.some((state) => ["open", "disputed"].includes(state));
 			if (!isUnsettled && states.every((state) => !SETTLED.includes(state))) continue;
-			if (isUnsettled) gaps.push({ start: isOpen ? gaps.pop()!.start : cell.start, end: cell.end });
+			if (isUnsettled) gaps.push({ start: isOpen ? gaps.pop()!.start : block.start, end: block.end });
 			isOpen = isUnsettled;
 		}
 		return gaps;
@@ -118,7 +118,7 @@ export class Oracle {
 }
 
 /** All numbers in an interval. */
-export function within({ start, end }: Cell): number[] {
+export function within({ start, end }: Block): number[] {
 	return Array.from({ length: Math.max(0, end - start) }, (_, offset) => start + offset);
 }
 

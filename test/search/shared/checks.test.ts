@@ -1,6 +1,6 @@
 // Tests which results of other keys a node tests again.
 import { expect, test } from "vitest";
-import { TRUSTED_AFTER, PAGE_EVERY_MS } from "../../../src/search/limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, BATCH_INTERVAL_MS } from "../../../src/search/limits.ts";
 import { Checks } from "../../../src/search/shared/checks.ts";
 
 /** This key and all higher ones are untrusted. */
@@ -29,11 +29,11 @@ function publish(checks: Checks, key: number, exponent: number, res64 = "A".repe
 test("tests of an untrusted key replace double checks of trusted keys", () => {
 	const checks = newChecks();
 	for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
-	const later = 10 * PAGE_EVERY_MS;
+	const later = 10 * BATCH_INTERVAL_MS;
 	const made = [];
 	for (let next = checks.next(later); next !== undefined; next = checks.next(later)) made.push(next);
-	expect(made.map(({ reason }) => reason)).toEqual(Array(TRUSTED_AFTER).fill("untrusted"));
-	for (let drawn = 0; drawn < TRUSTED_AFTER; drawn++) publish(checks, 1, 6_007 + drawn);
+	expect(made.map(({ reason }) => reason)).toEqual(Array(CONFIRMATIONS_FOR_TRUST).fill("untrusted"));
+	for (let drawn = 0; drawn < CONFIRMATIONS_FOR_TRUST; drawn++) publish(checks, 1, 6_007 + drawn);
 	expect(checks.next(later)).toBeUndefined();
 	publish(checks, 1, 7_001);
 	expect(checks.next(later)).toEqual({ exponent: 7_001, reason: "double-check" });
@@ -43,7 +43,7 @@ test("the more nodes trust each other, the fewer of them test an untrusted key a
 	const checked = [0, 1, 2, 3, 100].filter((known) => {
 		const checks = newChecks(known);
 		for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
-		return checks.next(10 * PAGE_EVERY_MS) !== undefined;
+		return checks.next(10 * BATCH_INTERVAL_MS) !== undefined;
 	});
 	expect(checked).toEqual([0, 1, 2]);
 });

@@ -1,6 +1,6 @@
 // Tests which keys become trusted through the records of all keys.
 import { expect, test } from "vitest";
-import { TRUSTED_AFTER } from "../../../src/search/limits.ts";
+import { CONFIRMATIONS_FOR_TRUST } from "../../../src/search/limits.ts";
 import { refutes } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Journal } from "../../../src/search/shared/events.ts";
@@ -40,7 +40,7 @@ class EvidenceUnderTest {
 	publish(key: string, exponents: readonly number[], res64 = TRUE, now = 0): void {
 		const journal = this.journalOf(key);
 		const records = exponents.map((exponent): WireRecord => [exponent, "L", res64, 1]);
-		this.evidence.takePage(now, journal, { key, seq: journal.seq + 1, prev: "", time: 0, records, sig: "" });
+		this.evidence.takeBatch(now, journal, { key, seq: journal.seq + 1, prev: "", time: 0, records, sig: "" });
 	}
 
 	journalOf(key: string): Journal {
@@ -57,8 +57,8 @@ class EvidenceUnderTest {
 }
 
 const EXPONENTS = primesBetween(5_000, 6_000).filter((exponent) => !refutes(exponent));
-const tested = EXPONENTS.slice(0, TRUSTED_AFTER);
-const [contested, last, ...others] = EXPONENTS.slice(TRUSTED_AFTER) as [number, number, ...number[]];
+const tested = EXPONENTS.slice(0, CONFIRMATIONS_FOR_TRUST);
+const [contested, last, ...others] = EXPONENTS.slice(CONFIRMATIONS_FOR_TRUST) as [number, number, ...number[]];
 
 test("a result counts once, however many keys confirm it", () => {
 	const node = new EvidenceUnderTest();
@@ -79,7 +79,7 @@ test("when a key becomes trusted, all its exponents are settled, even those for 
 
 test("a key whose result a newly trusted key contradicts is not trusted because of that key", () => {
 	const node = new EvidenceUnderTest();
-	const [shared, alone] = [others.slice(0, TRUSTED_AFTER), others[TRUSTED_AFTER]!];
+	const [shared, alone] = [others.slice(0, CONFIRMATIONS_FOR_TRUST), others[CONFIRMATIONS_FOR_TRUST]!];
 	node.publish("liar", [...shared, alone]);
 	node.publish("liar", [contested], FALSE);
 	node.test(contested, last, ...tested.slice(2));

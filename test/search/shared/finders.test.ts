@@ -2,9 +2,9 @@
 import { beforeEach, expect, it } from "vitest";
 import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
-import { keyHash, weight } from "../../../src/search/grid.ts";
+import { keyHash, weight } from "../../../src/search/blocks.ts";
 
-const NOTHING = { journals: [], forks: [], known: [], wrong: [], isDoubtful: false, unwritten: [], lease: null };
+const NOTHING = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [], lease: null };
 const PARTNER = { link: 1, peer: 1 };
 
 let search: SharedSearch;
@@ -28,18 +28,18 @@ function meet(): void {
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "HAVE", data: { heads: [], forks: [] } } });
 }
 
-/** The key leases the cell with this first exponent. */
-function lease(key: string, cell: number): void {
-	const data = [{ key, number: now, cells: [cell], seconds: 60, sig: "" }];
+/** The key leases the block with this first exponent. */
+function lease(key: string, block: number): void {
+	const data = [{ key, number: now, cells: [block], seconds: 60, sig: "" }];
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "LEASE", data } });
 }
 
 const scoreOf = (key: string, exponent: number): number => search.finders.scoreOf(exponent, key);
-const CELL = 300_000;
+const BLOCK = 300_000;
 
 beforeEach(() => {
 	now = 0;
-	const options = { key: "own", from: CELL, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	const options = { key: "own", from: BLOCK, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 	search = new SharedSearch(options, {
 		random: () => 0.5,
 		sign: () => "",
@@ -48,77 +48,77 @@ beforeEach(() => {
 		shareDone: () => 0,
 		isFactor: () => false,
 	});
-	feed({ type: "start", remembered: NOTHING });
-	feed({ type: "remembered-records", records: { rows: new Uint32Array(0), finders: [] } });
+	feed({ type: "start", restored: NOTHING });
+	feed({ type: "restored-records", records: { rows: new Uint32Array(0), finders: [] } });
 	feed({ type: "loaded" });
 	meet();
 	pass(61);
 });
 
 it("a key that leased the exponent before its prime was announced may be the finder, and one that leases it later is not", () => {
-	lease("finder", CELL);
-	search.finders.claimed(now, CELL);
-	lease("thief", CELL);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(0);
-	expect(scoreOf("thief", CELL)).toBe(0);
+	lease("finder", BLOCK);
+	search.finders.claimed(now, BLOCK);
+	lease("thief", BLOCK);
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
+	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
 it("a node that was suspended names nobody, since it may have missed the lease of the finder", () => {
 	now += 30_000;
-	lease("thief", CELL);
-	search.finders.claimed(now, CELL);
-	expect(scoreOf("thief", CELL)).toBe(0);
+	lease("thief", BLOCK);
+	search.finders.claimed(now, BLOCK);
+	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
 it("a node that had no partner names nobody", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
 	pass(61);
 	meet();
-	lease("thief", CELL);
-	search.finders.claimed(now, CELL);
-	expect(scoreOf("thief", CELL)).toBe(0);
+	lease("thief", BLOCK);
+	search.finders.claimed(now, BLOCK);
+	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
 it("a finder that becomes trusted later is preferred to an untrusted key that leased every exponent", () => {
-	lease("thief", CELL);
-	lease("finder", CELL);
-	search.finders.claimed(now, CELL);
+	lease("thief", BLOCK);
+	lease("finder", BLOCK);
+	search.finders.claimed(now, BLOCK);
 	search.evidence.remember([search.journals.table.find("finder")!.number], []);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(scoreOf("thief", CELL));
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted key cannot take the credit from a new one by leasing the same exponent later", () => {
-	for (const key of ["finder", "thief"]) lease(key, CELL);
+	for (const key of ["finder", "thief"]) lease(key, BLOCK);
 	const [finder, thief] = ["finder", "thief"].map((key) => search.journals.table.find(key)!.number);
 	search.evidence.remember([thief!], []);
-	search.finders.claimed(now, CELL);
+	search.finders.claimed(now, BLOCK);
 	search.evidence.remember([finder!], []);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(scoreOf("thief", CELL));
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted finder is named even if many untrusted keys had leased the exponent before", () => {
-	for (let index = 0; index < 20; index++) lease(`untrusted ${index}`, CELL);
-	lease("finder", CELL);
+	for (let index = 0; index < 20; index++) lease(`untrusted ${index}`, BLOCK);
+	lease("finder", BLOCK);
 	search.evidence.remember([search.journals.table.find("finder")!.number], []);
-	search.finders.claimed(now, CELL);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(scoreOf("untrusted 0", CELL));
+	search.finders.claimed(now, BLOCK);
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("untrusted 0", BLOCK));
 });
 
 it("an untrusted finder is named beside the trusted keys that had leased the exponent", () => {
 	const trusted = ["trusted 1", "trusted 2", "trusted 3"];
-	for (const key of [...trusted, "finder"]) lease(key, CELL);
+	for (const key of [...trusted, "finder"]) lease(key, BLOCK);
 	search.evidence.remember(
 		trusted.map((key) => search.journals.table.find(key)!.number),
 		[],
 	);
-	search.finders.claimed(now, CELL);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(0);
+	search.finders.claimed(now, BLOCK);
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 });
 
 it("a node that leased the same exponent names the finder, not itself", () => {
 	feed({ type: "search" });
-	const [own] = search.scheduler.own.cells;
-	// The node does not give up a cell to a key with a lower weight.
+	const [own] = search.scheduler.own.blocks;
+	// The node does not give up a block to a key with a lower weight.
 	const finder = Array.from({ length: 20 }, (_, key) => `finder ${key}`).find(
 		(key) => weight(keyHash(key), own!) < weight(keyHash("own"), own!),
 	)!;
@@ -131,28 +131,28 @@ it("a node that leased the same exponent names the finder, not itself", () => {
 
 it("a node keeps the credit for a find that it made alone, unless a trusted key found the same prime", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
-	search.finders.proved(CELL, true);
+	search.finders.proved(BLOCK, true);
 	meet();
-	lease("another", 2 * CELL);
+	lease("another", 2 * BLOCK);
 	const { number } = search.journals.table.find("another")!;
-	search.finders.addStatement(number, { exponent: CELL, keys: ["another"] });
-	expect(scoreOf("own", CELL)).toBeGreaterThan(scoreOf("another", CELL));
+	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
+	expect(scoreOf("own", BLOCK)).toBeGreaterThan(scoreOf("another", BLOCK));
 	// Both found it: all nodes that trust both credit the lower id.
 	search.evidence.remember([number], []);
-	expect(scoreOf("own", CELL)).toBe(scoreOf("another", CELL));
+	expect(scoreOf("own", BLOCK)).toBe(scoreOf("another", BLOCK));
 });
 
 it("a new node relies on the leases that it received until other journals say who held the exponent", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
 	meet();
-	lease("finder", CELL);
+	lease("finder", BLOCK);
 	pass(5);
-	search.finders.claimed(now, CELL);
-	expect(scoreOf("finder", CELL)).toBeGreaterThan(0);
-	lease("witness", 2 * CELL);
+	search.finders.claimed(now, BLOCK);
+	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
+	lease("witness", 2 * BLOCK);
 	const { number } = search.journals.table.find("witness")!;
 	search.evidence.remember([number], []);
-	search.finders.addStatement(number, { exponent: CELL, keys: ["another"] });
-	expect(scoreOf("finder", CELL)).toBe(0);
-	expect(scoreOf("another", CELL)).toBeGreaterThan(0);
+	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
+	expect(scoreOf("finder", BLOCK)).toBe(0);
+	expect(scoreOf("another", BLOCK)).toBeGreaterThan(0);
 });

@@ -1,13 +1,13 @@
 // Tests which proofs of other keys a node fetches in order to check them.
 import { expect, it } from "vitest";
 import type { SharedPayload, Want } from "../../../src/search/payloads.ts";
-import { JOURNALS } from "../../../src/search/limits.ts";
+import { MAX_JOURNALS } from "../../../src/search/limits.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const FROM = 1_000_003;
-const NOTHING = { journals: [], forks: [], lease: null, known: [], wrong: [], isDoubtful: false, unwritten: [] };
+const NOTHING = { journals: [], forks: [], lease: null, known: [], wrong: [], needsRecovery: false, unwritten: [] };
 
 const PURE = { random: () => 0.5, sign: () => "", hash: () => "" };
 const partner = { link: 1, peer: 1 };
@@ -29,7 +29,7 @@ function isAskedFor(exponent: number, power: number, crowd: readonly string[] = 
 		[exponent, "P", power, bytes, "h".repeat(43)],
 	];
 	const journals = crowd.map((key) => ({ key, seq: 1, hash: "hash01", bytes: 100 }));
-	search.handle(0, { type: "start", remembered: { ...NOTHING, journals, known: crowd } });
+	search.handle(0, { type: "start", restored: { ...NOTHING, journals, known: crowd } });
 	search.handle(0, { type: "loaded" });
 	search.handle(0, { type: "linked", partner });
 	search.handle(0, receives({ msg_type: "HAVE", data: { heads: [["other", 1, "hash01"]], forks: [] } }));
@@ -41,10 +41,10 @@ function isAskedFor(exponent: number, power: number, crowd: readonly string[] = 
 			if (output.payload.msg_type === "PIECE") isAsked = true;
 			if (output.payload.msg_type !== "WANT") continue;
 			const [[key]] = output.payload.data as [Want];
-			const page = { key, seq: 1, prev: "", time: 0, records: key === "other" ? records : records.slice(0, 1), sig: "" };
-			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [page] })))
-				if (question.type === "verify-pages")
-					search.handle(now, { type: "pages-verified", id: question.id, answers: [{ hash: "hash01", bytes: 200 }] });
+			const batch = { key, seq: 1, prev: "", time: 0, records: key === "other" ? records : records.slice(0, 1), sig: "" };
+			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [batch] })))
+				if (question.type === "verify-batches")
+					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash01", bytes: 200 }] });
 		}
 	}
 	return isAsked;
@@ -57,7 +57,7 @@ it("a proof is fetched if it is near the search and saves nearly all of a test",
 });
 
 it("the proof of a deleted journal is not fetched, because another key may have its number", () => {
-	const crowd = Array.from({ length: JOURNALS - 2 }, (_, index) => `trusted ${index}`);
+	const crowd = Array.from({ length: MAX_JOURNALS - 2 }, (_, index) => `trusted ${index}`);
 	expect(isAskedFor(FROM, 7, crowd.slice(1))).toBe(true);
 	expect(isAskedFor(FROM, 7, crowd)).toBe(false);
 });
@@ -66,7 +66,7 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 	const search = new SharedSearch(options, { ...PURE, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => true });
 	const journals = [{ key: "other", seq: 1, hash: "hash01", bytes: 100 }];
-	search.handle(0, { type: "start", remembered: { ...NOTHING, journals, known: ["other"] } });
+	search.handle(0, { type: "start", restored: { ...NOTHING, journals, known: ["other"] } });
 	search.handle(0, { type: "loaded" });
 	const [exponent] = search.handle(0, { type: "search" }).flatMap((output) => (output.type === "test" ? [output.exponent] : [])) as [
 		number,
@@ -80,10 +80,10 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type === "drop-proof") dropped.push(output.hash);
 			if (output.type !== "send" || output.payload.msg_type !== "WANT") continue;
-			const page = { key: "other", seq: 2, prev: "hash01", time: 0, records: [[exponent, "F", "7"]] as WireRecord[], sig: "" };
-			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [page] })))
-				if (question.type === "verify-pages")
-					search.handle(now, { type: "pages-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
+			const batch = { key: "other", seq: 2, prev: "hash01", time: 0, records: [[exponent, "F", "7"]] as WireRecord[], sig: "" };
+			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [batch] })))
+				if (question.type === "verify-batches")
+					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
 		}
 	expect(dropped).toEqual([proof.hash]);
 });

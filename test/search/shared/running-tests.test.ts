@@ -4,10 +4,10 @@ import type { SharedInput, SharedOutput } from "../../../src/search/shared/event
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const FINDER = "finder";
-const FIRST_PAGE = { key: FINDER, seq: 1, hash: "first page", bytes: 500 };
+const FIRST_BATCH = { key: FINDER, seq: 1, hash: "first page", bytes: 500 };
 const PARTNER = { link: 1, peer: 1 };
 
-/** A node with one worker that trusts the finder and knows the first page of its journal. */
+/** A node with one worker that trusts the finder and knows the first batch of its journal. */
 function newNode(): (input: SharedInput) => SharedOutput[] {
 	const options = { key: "own", from: 110_000, to: 120_000, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 	const search = new SharedSearch(options, {
@@ -20,8 +20,8 @@ function newNode(): (input: SharedInput) => SharedOutput[] {
 	});
 	let now = 0;
 	const feed = (input: SharedInput): SharedOutput[] => search.handle((now += 500), input);
-	const remembered = { journals: [FIRST_PAGE], forks: [], known: [FINDER], wrong: [], isDoubtful: false, unwritten: [], lease: null };
-	feed({ type: "start", remembered });
+	const remembered = { journals: [FIRST_BATCH], forks: [], known: [FINDER], wrong: [], needsRecovery: false, unwritten: [], lease: null };
+	feed({ type: "start", restored: remembered });
 	feed({ type: "loaded" });
 	return feed;
 }
@@ -32,10 +32,10 @@ function publish(feed: (input: SharedInput) => SharedOutput[], exponent: number)
 	const heads = [[FINDER, 2, "second"]] as const;
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "HAVE", data: { heads, forks: [] } } });
 	for (let timer = 0; timer < 10; timer++) feed({ type: "timer" });
-	const page = { key: FINDER, seq: 2, prev: FIRST_PAGE.hash, time: 1, records: [[exponent, "L", "0".repeat(16), 5]], sig: "" } as const;
-	const outputs = feed({ type: "shared-message", from: PARTNER, message: { msg_type: "RESULT", data: [page] } as never });
-	const question = outputs.find((output) => output.type === "verify-pages")!;
-	return feed({ type: "pages-verified", id: question.id, answers: [{ hash: "second page", bytes: 300 }] });
+	const batch = { key: FINDER, seq: 2, prev: FIRST_BATCH.hash, time: 1, records: [[exponent, "L", "0".repeat(16), 5]], sig: "" } as const;
+	const outputs = feed({ type: "shared-message", from: PARTNER, message: { msg_type: "RESULT", data: [batch] } as never });
+	const question = outputs.find((output) => output.type === "verify-batches")!;
+	return feed({ type: "batches-verified", id: question.id, answers: [{ hash: "second page", bytes: 300 }] });
 }
 
 const requestsIn = (outputs: readonly SharedOutput[]): string[] =>

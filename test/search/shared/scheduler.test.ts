@@ -1,14 +1,14 @@
-// Tests which cells a node takes, and to whom it forwards leases.
+// Tests which blocks a node takes, and to whom it forwards leases.
 import { expect, it } from "vitest";
-import { LONGEST_LEASE_SECONDS } from "../../../src/search/limits.ts";
+import { MAX_LEASE_SECONDS } from "../../../src/search/limits.ts";
 import type { SignedLease } from "../../../src/search/payloads.ts";
 import type { Partner } from "../../../src/search/shared/events.ts";
-import type { RememberedLease, SharedInput, SharedOutput } from "../../../src/search/shared/events.ts";
+import type { StoredLease, SharedInput, SharedOutput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, key) => `key ${key}`);
 const NO_RECORDS = { rows: new Uint32Array(0), finders: [] };
-const NOTHING = { journals: [], forks: [], known: [], wrong: [], isDoubtful: false, unwritten: [] };
+const NOTHING = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [] };
 
 /** A node whose signature checks always succeed at once. */
 class Searcher {
@@ -16,7 +16,7 @@ class Searcher {
 	readonly outputs: SharedOutput[] = [];
 	now = 0;
 
-	constructor(key: string, { secondsPerTest = 15, shareDone = 0, lease = null as RememberedLease | null } = {}) {
+	constructor(key: string, { secondsPerTest = 15, shareDone = 0, lease = null as StoredLease | null } = {}) {
 		const options = { key, from: 300_000, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 		this.#search = new SharedSearch(options, {
 			random: () => 0.5,
@@ -26,18 +26,18 @@ class Searcher {
 			shareDone: () => shareDone,
 			isFactor: () => false,
 		});
-		this.feed({ type: "start", remembered: { ...NOTHING, lease } });
-		this.feed({ type: "remembered-records", records: NO_RECORDS });
+		this.feed({ type: "start", restored: { ...NOTHING, lease } });
+		this.feed({ type: "restored-records", records: NO_RECORDS });
 		this.feed({ type: "loaded" });
 	}
 
-	get cells(): number[] {
-		return this.#search.scheduler.own.cells;
+	get blocks(): number[] {
+		return this.#search.scheduler.own.blocks;
 	}
 
-	/** The lowest cells that need tests. */
+	/** The lowest blocks that need tests. */
 	get lowest(): number[] {
-		return this.#search.evidence.knowledge.openCells(8, () => false).map(({ start }) => start);
+		return this.#search.evidence.knowledge.openBlocks(8, () => false).map(({ start }) => start);
 	}
 
 	feed(input: SharedInput): void {
@@ -81,19 +81,25 @@ class Searcher {
 	}
 }
 
-const leaseOf = (key: string, number: number, cells: readonly number[]): SignedLease => ({ key, number, cells, seconds: 60, sig: "" });
+const leaseOf = (key: string, number: number, blocks: readonly number[]): SignedLease => ({
+	key,
+	number,
+	cells: blocks,
+	seconds: 60,
+	sig: "",
+});
 
 it("if two nodes test the same exponent, one that has nearly finished continues, and one that has just begun gives it up", () => {
-	/** Whether a node keeps its cell when another key leases it, and when that key renews the lease. */
+	/** Whether a node keeps its block when another key leases it, and when that key renews the lease. */
 	const keeps = (key: string, shareDone: number): boolean[] => {
 		const searcher = new Searcher(key, { secondsPerTest: 3_600, shareDone });
 		const partner = searcher.meet(1);
 		searcher.feed({ type: "search" });
-		const [cell] = searcher.cells;
+		const [block] = searcher.blocks;
 		return [1, 2].map((number) => {
 			searcher.pass(500);
-			searcher.receive(partner, [leaseOf("other", number, [cell!])]);
-			return searcher.cells.includes(cell!);
+			searcher.receive(partner, [leaseOf("other", number, [block!])]);
+			return searcher.blocks.includes(block!);
 		});
 	};
 	for (const key of KEYS) expect(keeps(key, 0.01)).toEqual([true, true]);
@@ -116,28 +122,28 @@ it("a node whose test takes hours renews its lease rarely", () => {
 	const searcher = new Searcher("own", { secondsPerTest: 36_000 });
 	searcher.meet(1);
 	searcher.feed({ type: "search" });
-	searcher.pass((LONGEST_LEASE_SECONDS * 1_000) / 2 - 1_000);
+	searcher.pass((MAX_LEASE_SECONDS * 1_000) / 2 - 1_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
 	searcher.pass(2_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
 });
 
-it("a cell that others hold and never finish is taken in the end, even if a different key holds it each time", () => {
+it("a block that others hold and never finish is taken in the end, even if a different key holds it each time", () => {
 	const searcher = new Searcher("own", { secondsPerTest: 1 });
 	const partner = searcher.meet(1);
 	const held = searcher.lowest[0]!;
 	const MINUTES = 40;
-	for (let minute = 0; minute < MINUTES && !searcher.cells.includes(held); minute++) {
+	for (let minute = 0; minute < MINUTES && !searcher.blocks.includes(held); minute++) {
 		searcher.receive(partner, [leaseOf(`key ${minute}`, minute, [held])]);
 		searcher.feed({ type: "search" });
 		searcher.pass(30_000);
 		searcher.finish();
 		searcher.pass(25_000);
 	}
-	expect(searcher.cells).toContain(held);
+	expect(searcher.blocks).toContain(held);
 	searcher.receive(
 		partner,
 		KEYS.map((key) => leaseOf(key, 100, [held])),
 	);
-	expect(searcher.cells).toContain(held);
+	expect(searcher.blocks).toContain(held);
 });

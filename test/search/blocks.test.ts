@@ -1,0 +1,47 @@
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
+import { blockOf } from "../../src/search/blocks.ts";
+
+const exponents = fc.oneof(fc.nat(200_000), fc.nat(LARGEST_EXPONENT));
+
+function blockWidth(exponent: number): number {
+	const { start, end } = blockOf(exponent);
+	return end - start;
+}
+
+describe("blocks", () => {
+	it("cover all exponents without gaps or overlaps", () => {
+		let block = blockOf(0);
+		expect(block.start).toBe(0);
+		while (block.end < 300_000) {
+			for (let exponent = block.start; exponent < block.end; exponent++) expect(blockOf(exponent)).toEqual(block);
+			const next = blockOf(block.end);
+			expect(next.start).toBe(block.end);
+			expect(next.end).toBeGreaterThan(next.start);
+			block = next;
+		}
+	});
+
+	it("contain the exponents from their start to their end", async () => {
+		await fc.assert(
+			fc.property(exponents, (exponent) => {
+				const block = blockOf(exponent);
+				expect(block.start).toBeLessThanOrEqual(exponent);
+				expect(block.end).toBeGreaterThan(exponent);
+				expect(blockOf(block.start)).toEqual(block);
+				expect(blockOf(block.end - 1)).toEqual(block);
+			}),
+		);
+	});
+
+	it("never get wider upwards, and have the widths on which all nodes agree", async () => {
+		await fc.assert(fc.property(exponents, exponents, (a, b) => blockWidth(Math.min(a, b)) >= blockWidth(Math.max(a, b))));
+		const widths = [2, 8_191, 8_192, 16_384, 32_768, 65_536, 131_071, 131_072, 136_279_841].map(blockWidth);
+		expect(widths).toEqual([1_024, 1_024, 512, 256, 128, 32, 32, 8, 8]);
+	});
+
+	it("have one width between multiples of 8,192", async () => {
+		await fc.assert(fc.property(exponents, (exponent) => blockWidth(exponent) === blockWidth(exponent - (exponent % 8_192))));
+	});
+});
