@@ -1,42 +1,39 @@
-// Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part. The new content goes to a second
-// file, which is synced and then renamed over the old one.
+// Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part. The new content goes to a
+// temporary file, which is synced to the disk and then renamed over the old one.
 import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle, mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isSystemError } from "./file-error.ts";
 import { isUnsyncable, open, readFile, rename, renameSync, rm, rmSync, syncFolderSync, writeFileSync } from "./retrying-files.ts";
 
-/** The name of an unfinished file ends with the id of the process that writes it. The file remains if that process is killed. */
-const unfinishedName = (path: string): string => `${path}.${process.pid}.tmp`;
-
-/** Returns the id of the process that writes this file if it is an unfinished file of writeAtomically(). */
+/** writeAtomically() leaves its temporary file behind if its process is killed. Given the name of such a file, this returns that process's id. */
 export function writerOf(name: string): number | undefined {
 	const [, pid] = /\.(\d+)\.tmp$/.exec(name) ?? [];
 	return pid === undefined ? undefined : Number(pid);
 }
 
-/** keep: the old file is renamed to this instead of being replaced. Rejects with the system's error. */
+/** Creates the folder if necessary. With `backupPath` the old file is moved there instead of being replaced. Rejects with the system's error. */
 export async function writeAtomically(
 	path: string,
 	pieces: Iterable<Uint8Array | string> | AsyncIterable<Uint8Array | string>,
-	keep?: string,
+	backupPath?: string,
 ): Promise<void> {
 	const folder = dirname(path);
 	await mkdir(folder, { recursive: true });
-	const unfinished = unfinishedName(path);
-	const file = await open(unfinished, "w");
+	const temporary = `${path}.${process.pid}.tmp`;
+	const file = await open(temporary, "w");
 	try {
 		for await (const piece of pieces) await file.writeFile(piece);
 		await sync(file);
 	} catch (error) {
-		// On a full disk the unfinished file would use space that other files need.
-		await rm(unfinished, { force: true });
+		// On a full disk the temporary file would use space that other files need.
+		await rm(temporary, { force: true });
 		throw error;
 	} finally {
 		await file.close();
 	}
-	if (keep !== undefined) await ifPresent(rename(path, keep));
-	await rename(unfinished, path);
+	if (backupPath !== undefined) await ifPresent(rename(path, backupPath));
+	await rename(temporary, path);
 	await syncFolder(folder);
 }
 
@@ -51,21 +48,21 @@ interface SmallFileOptions {
 /** Writes a small file atomically and synchronously. No other process may write the same file. */
 export function writeAtomicallySync(path: string, content: string | Uint8Array, options: SmallFileOptions = {}): void {
 	const { isDurable = true, mode = 0o666, like } = options;
-	const unfinished = `${path}.new`;
+	const temporary = `${path}.new`;
 	try {
-		writeFileSync(unfinished, content, { mode: like?.mode ?? mode, flush: isDurable });
+		writeFileSync(temporary, content, { mode: like?.mode ?? mode, flush: isDurable });
 		// The system may have removed permissions from the mode (umask).
-		if (like !== undefined) chmodSync(unfinished, like.mode);
-		if (like !== undefined && like.uid !== process.getuid?.()) chownSync(unfinished, like.uid, like.gid);
-		renameSync(unfinished, path);
+		if (like !== undefined) chmodSync(temporary, like.mode);
+		if (like !== undefined && like.uid !== process.getuid?.()) chownSync(temporary, like.uid, like.gid);
+		renameSync(temporary, path);
 	} catch (error) {
-		rmSync(unfinished, { force: true });
+		rmSync(temporary, { force: true });
 		throw error;
 	}
 	if (isDurable) syncFolderSync(dirname(path));
 }
 
-/** Makes what was written survive a power cut. Node's permission model does not allow that; then it survives only the end of the process. */
+/** Makes what was written survive a power cut. Does nothing under Node's permission model (--permission), which forbids fsync. */
 export async function sync(file: FileHandle): Promise<void> {
 	if (process.permission === undefined) await file.sync();
 }

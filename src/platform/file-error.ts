@@ -1,5 +1,4 @@
-// Errors of the system when it refuses to open, read or write a file: how to recognize them, and how to explain them to users in one line that names what is
-// in the way, and what to do about it.
+// Recognizes errors of the file system, and explains each to the user in one line: what is wrong, and what to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -9,7 +8,7 @@ export function isSystemError(error: unknown): error is Error & { readonly code:
 	return error instanceof Error && "code" in error && typeof error.code === "string" && "syscall" in error;
 }
 
-/** Explains why the system refused an action with a file; undefined if it succeeded. */
+/** Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system refuses it. */
 export async function refusalOf(action: Promise<void> | undefined): Promise<string | undefined> {
 	try {
 		await action;
@@ -25,26 +24,21 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && (error.code === "ENOSPC" || error.code === "EDQUOT");
 }
 
-/**
- * path: the file or folder that was to be used, for errors that do not name it. isFolder: whether a folder is needed there.
- * The line always names the path.
- */
+/** Returns one line that names the path. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { code, message } = error as NodeJS.ErrnoException;
 	if (path === undefined) return message;
 	return obstacleAt(path, isFolder) ?? explainCode(code, path, isFolder) ?? (message.includes(path) ? message : `${path}: ${message}`);
 }
 
-/** Explains what is wrong with the path itself; undefined if it leads to a file or folder as needed, or to nothing. */
+/** Explains what blocks this path or one of its parents: a file where a folder is needed, the reverse, or a broken link. Undefined if nothing does. */
 export function obstacleAt(path: string, isFolder = false): string | undefined {
 	const parent = dirname(path);
-	const above = parent === path ? undefined : obstacleAt(parent, true);
-	if (above !== undefined) return above;
+	const parentObstacle = parent === path ? undefined : obstacleAt(parent, true);
+	if (parentObstacle !== undefined) return parentObstacle;
 	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
-	if (stats?.isDirectory() === !isFolder)
-		return isFolder
-			? `${path} is a file where a folder is needed: rename it, or give another folder`
-			: `${path} is a folder where a file is needed: rename the folder`;
+	if (isFolder && stats?.isDirectory() === false) return `${path} is a file where a folder is needed: rename it, or give another folder`;
+	if (!isFolder && stats?.isDirectory() === true) return `${path} is a folder where a file is needed: rename the folder`;
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
 	return target === undefined ? undefined : `${path} is a link to ${target}, which is missing: mount its disk, or delete the link`;
 }
@@ -70,11 +64,11 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 }
 
 function ownerAdvice(path: string): string {
-	const place = existsSync(path) ? path : dirname(path);
-	return `: after a run with sudo, "sudo chown -R $(id -u) ${place}" makes the files yours again`;
+	const existing = existsSync(path) ? path : dirname(path);
+	return `: after a run with sudo, "sudo chown -R $(id -u) ${existing}" makes the files yours again`;
 }
 
-/** Returns the path that the error is about. If a file could not be renamed, this is the new path if that is blocked, otherwise the old one. */
+/** Returns the path that the error is about. For a failed rename that is the destination if something blocks it, otherwise the source. */
 function pathOf(error: unknown): string | undefined {
 	const { path, dest } = error as { readonly path?: unknown; readonly dest?: unknown };
 	if (typeof dest === "string" && obstacleAt(dest) !== undefined) return dest;

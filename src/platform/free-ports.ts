@@ -1,35 +1,35 @@
-// Finds rows of consecutive free ports on the loopback address. The range should lie below the ports that the system gives to outgoing connections.
-// The last port of each row stays open until close() or the end of the process, so that processes that do this at the same time get different rows.
+// Finds consecutive free ports on the loopback address, for the nodes of a cluster or of the judge. The range is divided into rows of equal length.
+// We reserve a row by listening on its last port until close() or the end of the process, so that other processes that do the same get other rows.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
-/** highest: exclusive. */
+/** `highest` is exclusive. The range should lie below the ports that the system assigns to outgoing connections. */
 export function dealPorts(rowLength: number, { lowest, highest }: { readonly lowest: number; readonly highest: number }) {
 	const rows = Math.floor((highest - lowest) / rowLength);
 	let next = Math.floor(Math.random() * rows);
-	const held: Server[] = [];
+	const reservations: Server[] = [];
 	return {
-		/** Returns the first port of a row. All but the last of the row can be used. Rejects if no row is free. */
+		/** Reserves a row and returns its first port. The caller can use all ports of the row except the last. Rejects if no row is free. */
 		row: async (): Promise<number> => {
 			for (let tried = 0; tried < rows; tried++) {
 				const first = lowest + (next++ % rows) * rowLength;
-				const hold = await listenOn(first + rowLength - 1);
-				if (hold === undefined) continue;
-				held.push(hold.unref());
-				const others = await Promise.all(Array.from({ length: rowLength - 1 }, (_, index) => listenOn(first + index)));
+				const reservation = await tryListen(first + rowLength - 1);
+				if (reservation === undefined) continue;
+				reservations.push(reservation.unref());
+				const others = await Promise.all(Array.from({ length: rowLength - 1 }, (_, index) => tryListen(first + index)));
 				for (const server of others) server?.close();
 				if (others.every((server) => server !== undefined)) return first;
 			}
 			throw new Error(`no ${rowLength} free ports in a row from ${lowest} to ${highest - 1}`);
 		},
 		close: (): void => {
-			for (const server of held) server.close();
+			for (const server of reservations) server.close();
 		},
 	};
 }
 
 /** Returns undefined if the port is in use. */
-async function listenOn(port: number): Promise<Server | undefined> {
+async function tryListen(port: number): Promise<Server | undefined> {
 	const server = createServer().listen(port, "127.0.0.1");
 	try {
 		await once(server, "listening");

@@ -1,8 +1,7 @@
-// Writes lines to a file, each immediately. If the disk is full, a line is dropped and counted, and the program continues. The next line that can be
-// written is followed by a report of how many were dropped.
+// Writes log lines to a file, without buffering. If the disk is full, the line is dropped and the program continues. When a line can be written again, the
+// caller learns how many were dropped, and can log that.
 import { writeSync } from "node:fs";
-
-const LINE_END = "\n";
+import { isSystemError } from "./file-error.ts";
 
 interface LineFileEvents {
 	readonly onLost?: () => void;
@@ -12,16 +11,16 @@ interface LineFileEvents {
 
 /** Returns the function that writes a line, including its line break. file: a file descriptor. */
 export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents): (line: string) => void {
-	/** Whether the last line was written only in part. */
+	/** Whether the last line was written only in part, and so lacks its line break. */
 	let isTorn = false;
 	let lost = 0;
 	return (line) => {
-		const bytes = Buffer.from(isTorn ? `${LINE_END}${line}` : line);
+		const bytes = Buffer.from(isTorn ? `\n${line}` : line);
 		let written = 0;
 		try {
 			while (written < bytes.length) written += writeSync(file, bytes, written);
 		} catch (error) {
-			if (!(error instanceof Error && "syscall" in error)) throw error;
+			if (!isSystemError(error)) throw error;
 			isTorn ||= written > 0;
 			lost++;
 			return onLost?.();

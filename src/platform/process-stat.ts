@@ -1,4 +1,4 @@
-// What Linux says about a process in /proc/PID/stat (see proc(5)).
+// Reads /proc/PID/stat on Linux (see proc(5)). The command line uses it to find out whether it runs in the foreground, and whether a parent ignores SIGHUP.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 
@@ -9,6 +9,6 @@ export function processStat(pid: number | "self") {
 	// The second field is the program's name in brackets, which may contain spaces and brackets itself.
 	const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
 	const [, parent, group, session, , foregroundGroup] = fields.map(Number);
-	// The signals that the process ignores are a set of bits, the lowest of which is SIGHUP.
+	// fields[30] is `sigignore`, the bit mask of ignored signals. Its lowest bit stands for SIGHUP.
 	return { parent: parent!, group, session, foregroundGroup, ignoresHangUp: Number(fields[30]) % 2 === 1 };
 }

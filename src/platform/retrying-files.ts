@@ -1,94 +1,88 @@
-// Node's functions that open, rename and remove files, under the same names, for files that other programs read as well. On Windows a virus scanner, an
-// indexer or a backup can lock a file for a moment: there these functions try again, for a limited time.
+// Drop-in replacements for Node's functions that open, rename and remove files. On Windows a virus scanner, an indexer or a backup program can lock a file
+// for a moment, which makes these operations fail; there they are retried for a few seconds. Other systems have no such locks, and get no retries.
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Below the 5 s after which Windows kills a process whose window was closed. */
-const PATIENCE_MS = 3_000;
-const PAUSE_MS = 20;
+const RETRY_TIMEOUT_MS = 3_000;
+const RETRY_INTERVAL_MS = 20;
 
-/** Returns bytes. */
-export const readFileSync = namingFile(onWindows(patientlySync, (path: string) => fs.readFileSync(path)));
-export const writeFileSync = namingFile(onWindows(patientlySync, fs.writeFileSync));
-export const renameSync = onWindows(patientlySync, fs.renameSync);
-export const rmSync = onWindows(patientlySync, fs.rmSync);
-export const open = onWindows(patiently, promises.open);
-/** Returns bytes. */
-export const readFile = onWindows(patiently, (path: string) => promises.readFile(path));
-export const rename = onWindows(patiently, promises.rename);
-export const rm = onWindows(patiently, promises.rm);
+const IS_WINDOWS = process.platform === "win32";
+const readBytesSync = (path: string) => fs.readFileSync(path);
+const readBytes = (path: string) => promises.readFile(path);
 
-/** Makes renames in this folder survive a power cut, on systems that can sync folders. */
-export function syncFolderSync(path: string): void {
-	try {
-		const folder = fs.openSync(path, "r");
-		try {
-			fs.fsyncSync(folder);
-		} finally {
-			fs.closeSync(folder);
-		}
-	} catch (error) {
-		if (!isUnsyncable(error)) throw error;
-	}
-}
+export const readFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readBytesSync) : readBytesSync);
+export const writeFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync);
+export const renameSync = IS_WINDOWS ? withRetriesSync(fs.renameSync) : fs.renameSync;
+export const rmSync = IS_WINDOWS ? withRetriesSync(fs.rmSync) : fs.rmSync;
+export const open = IS_WINDOWS ? withRetries(promises.open) : promises.open;
+export const readFile = IS_WINDOWS ? withRetries(readBytes) : readBytes;
+export const rename = IS_WINDOWS ? withRetries(promises.rename) : promises.rename;
+export const rm = IS_WINDOWS ? withRetries(promises.rm) : promises.rm;
 
-/** Whether the error means that this folder cannot be synced: this happens on Windows, in VirtualBox shared folders, on old CIFS mounts, and without read permission. */
-export function isUnsyncable(error: unknown): boolean {
-	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
-}
-
-/** Adds the path to errors in which the system leaves it out: those of reading and writing, such as EISDIR and ENOSPC. */
-function namingFile<Given extends readonly [unknown, ...unknown[]], Result>(
-	action: (...given: Given) => Result,
-): (...given: Given) => Result {
-	return (...given) => {
-		try {
-			return action(...given);
-		} catch (error) {
-			const [path] = given;
-			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string") Object.assign(error, { path });
-			throw error;
-		}
-	};
-}
-
-/** Wraps the action on Windows only. Other systems do not lock files against renaming, so there it would be pointless to try again. */
-function onWindows<Action>(patient: (action: Action) => Action, action: Action): Action {
-	return process.platform === "win32" ? patient(action) : action;
-}
-
-/** Wraps an action: repeats it while another program has locked its file. Throws the last error. */
-export function patientlySync<Given extends unknown[], Result>(action: (...given: Given) => Result): (...given: Given) => Result {
-	return (...given) => {
-		for (const started = performance.now(); ;) {
+/** Returns a function that repeats the action while its file is locked. After the timeout it throws the last error. */
+export function withRetries<Args extends unknown[], Result>(action: (...args: Args) => Promise<Result>) {
+	return async (...args: Args): Promise<Result> => {
+		const deadline = performance.now() + RETRY_TIMEOUT_MS;
+		for (;;) {
 			try {
-				return action(...given);
+				return await action(...args);
 			} catch (error) {
-				if (!isHeld(error) || performance.now() - started > PATIENCE_MS) throw error;
-				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
+				if (!isLocked(error) || performance.now() > deadline) throw error;
+				await sleep(RETRY_INTERVAL_MS);
 			}
 		}
 	};
 }
 
-/** The same for asynchronous actions. */
-export function patiently<Given extends unknown[], Result>(
-	action: (...given: Given) => Promise<Result>,
-): (...given: Given) => Promise<Result> {
-	return async (...given) => {
-		for (const started = performance.now(); ;) {
+export function withRetriesSync<Args extends unknown[], Result>(action: (...args: Args) => Result) {
+	return (...args: Args): Result => {
+		const deadline = performance.now() + RETRY_TIMEOUT_MS;
+		for (;;) {
 			try {
-				return await action(...given);
+				return action(...args);
 			} catch (error) {
-				if (!isHeld(error) || performance.now() - started > PATIENCE_MS) throw error;
-				await sleep(PAUSE_MS);
+				if (!isLocked(error) || performance.now() > deadline) throw error;
+				// Sleeps synchronously, by waiting for a change that never comes.
+				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_INTERVAL_MS);
 			}
 		}
 	};
 }
 
 /** Whether Windows reports that a file is locked, or will be deleted when the last program closes it. */
-function isHeld(error: unknown): boolean {
+function isLocked(error: unknown): boolean {
 	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
+}
+
+/** Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the action's first argument to them as `path`. */
+function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args) => Result) {
+	return (...args: Args): Result => {
+		try {
+			return action(...args);
+		} catch (error) {
+			const [path] = args;
+			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string") Object.assign(error, { path });
+			throw error;
+		}
+	};
+}
+
+/** Makes renames in this folder survive a power cut, on systems that can sync folders. */
+export function syncFolderSync(path: string): void {
+	let folder: number | undefined;
+	try {
+		folder = fs.openSync(path, "r");
+		fs.fsyncSync(folder);
+	} catch (error) {
+		if (!isUnsyncable(error)) throw error;
+	} finally {
+		if (folder !== undefined) fs.closeSync(folder);
+	}
+}
+
+/** Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared folders, on old CIFS mounts, or without read permission. */
+export function isUnsyncable(error: unknown): boolean {
+	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
 }
