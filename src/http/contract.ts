@@ -1,13 +1,19 @@
-// The interface between the HTTP server and a daemon or a cluster: their states, counters and commands.
-// NODE_STATE is an example of the answer of GET /state. Its type, its defaults, and the parser of the page and `gimps-node status` are derived from it.
-// Field names in snake case are public. The fields of the base protocol, such as name, port, peers, biggest_prime and msg_id, keep its names.
+// The types that the HTTP server shares with the daemon and the cluster behind it, and with the page in front of it: what a node reports (NodeState,
+// NodeView), what can be done to a node (NodeControl) or a cluster (ClusterControl), the routes, and the counters of /metrics.
+// The field names are part of the public API. Times are Unix seconds.
+//
+// NODE_STATE describes the answer of GET /state as an example object, from which schema.ts derives the type, the defaults and a parser. In such an
+// example `[0]` means a list of numbers, NUMBER a number or null, and TIME a timestamp.
 import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "./schema.ts";
 
-/** "own": of this node; "known": trusted; "stranger": not trusted yet; "wrong", "forked": never trusted again, for false results or two versions of its log. */
+/**
+ * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not trusted yet. "wrong": never again, because
+ * of a false result. "forked": never again, because the key signed two different versions of its journal (its append-only log of results).
+ */
 export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
 
-/** Exponents by their result. Count is one number, or a list with a number for each column of the strip. */
-const byKnowledge = <Count>(count: Count) => ({
+/** How many exponents have each kind of result. `count` is one number, or a list with a number for each column of the strip. */
+const countsByResult = <Count>(count: Count) => ({
 	factored: count,
 	/** Tested once: by a single key, or by a node that searches alone. */
 	tested: count,
@@ -16,24 +22,25 @@ const byKnowledge = <Count>(count: Count) => ({
 	primes: count,
 });
 
+/** A running test. */
 const TESTING_STATE = {
 	exponent: 0,
-	/** These four fields describe the present stage only. */
+	/** This field and the next three describe the current stage only. */
 	iteration: 0,
 	iterations: 0,
 	ms_per_iteration: 0,
 	/** Remaining seconds. */
 	eta: 0,
-	/** "check" of a result of another node; "claim": a peer says that this exponent gives a prime. */
+	/** "check": repeats a test of another node. "claim": verifies a prime that a peer has announced. */
 	purpose: "search" as "search" | "check" | "claim",
-	/** TF and P-1 look for factors before the test; "confirmation" is the second run that a prime needs. */
+	/** TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second run that a prime needs. */
 	stage: "LL" as "TF" | "P-1" | "P-1 stage 2" | "LL" | "PRP" | "confirmation",
-	/** The progress of all stages of this exponent together, from 0 to 1, and their remaining seconds; NaN if an older node does not report them. */
+	/** The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes report neither. */
 	done: NUMBER_OR_NAN,
 	to_go: NUMBER_OR_NAN,
 };
 
-/** The search range in columns. */
+/** The strip: the search range divided into columns, which the page draws as a bar chart. */
 const STRIP_STATE = {
 	/** linear: all columns are equally wide; log: each is wider than the one before by the same factor, from 1,024 up. */
 	scale: "linear" as "linear" | "log",
@@ -41,8 +48,8 @@ const STRIP_STATE = {
 	bounds: [0],
 	/** Exponents without a result. Estimated for columns in which no node has searched yet. */
 	open: [0],
-	...byKnowledge([0]),
-	/** The leases that overlap with each column, as indices in SEARCH_STATE.leases. */
+	...countsByResult([0]),
+	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
 	holders: [[0]],
 };
 
@@ -52,15 +59,15 @@ const SEARCH_STATE = {
 	testing: [TESTING_STATE],
 	/** The search looks for the next Mersenne exponent above this one; null while it pauses. */
 	above: NUMBER,
-	/** The end of the present pause, after which the search continues; null if the node searches, sleeps, or has finished. */
+	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
 	next_look: nullable(TIME),
 	tests_done: 0,
 	squarings_done: 0,
-	/** Tests of exponents that others had resolved before. */
+	/** Tests of exponents for which another node had a result already. */
 	checks_done: 0,
 	/** checks_done / tests_done. */
 	share_done_twice: 0,
-	/** "alone": each node searches by itself and signs nothing. */
+	/** "shared": the nodes divide the work and publish signed results. "alone": each node searches on its own. */
 	mode: "alone" as "shared" | "alone",
 	/** Bounds of the search range, inclusive; to: null if it has no end. */
 	from: 2,
@@ -73,11 +80,12 @@ const SEARCH_STATE = {
 	/** An estimate for this node and all trusted keys together, from the results that they signed in the last five minutes. */
 	network_tests_per_second: 0,
 	network_squarings_per_second: 0,
-	/** Keys, at most 64: that of this node, then those with problems, untrusted and trusted ones. key: its first eight characters. */
+	/** At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the trusted ones. */
 	standing: [
 		{
+			/** The first eight characters. */
 			key: "",
-			/** Length of its signed log, and the records in it. */
+			/** The signed batches in the key's journal, and the results in them. */
 			pages: 0,
 			records: 0,
 			state: "stranger" as Standing,
@@ -85,24 +93,27 @@ const SEARCH_STATE = {
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The lowest unresolved intervals between the frontier and the highest resolved exponent. below: exclusive; is_held: a node works there. */
+	/** The lowest intervals without results, between the frontier and the highest resolved exponent. below: exclusive. is_held: a node works there. */
 	gaps: [{ from: 0, below: 0, is_held: false }],
-	/** Exponents of the search range. Those with a small factor were never tested and are not counted. */
-	settled: byKnowledge(0),
-	/** Signed logs stored here, and the records in all of them. */
+	/** The resolved exponents of the search range. Those with a small factor need no test, and are not counted. */
+	settled: countsByResult(0),
+	/** The journals that this node stores, and the results in all of them. */
 	journals: 0,
 	records: 0,
-	/** The search range in columns, for a picture; null in mode "alone". */
+	/** Null in mode "alone". */
 	strip: nullable(STRIP_STATE),
-	/** Exponents that nodes have reserved: at most 64 leases, that of this node first. key: its first eight characters; from: the lowest exponent; until: when it expires unless it is renewed. */
+	/**
+	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64 leases are listed, this node's first.
+	 * cells: the number of blocks. from: the lowest exponent. until: when the lease expires, unless it is renewed.
+	 */
 	leases: [{ key: "", cells: 0, from: 0, until: TIME }],
-	/** Keys that hold leases, the blocks of exponents in all leases, and those of this node. */
+	/** The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's lease. */
 	keys_at_work: 0,
 	cells_leased: 0,
 	cells_held: 0,
-	/** All keys by their standing. */
+	/** The number of other keys in each standing. */
 	keys: { known: 0, stranger: 0, wrong: 0, forked: 0 },
-	/** Exponents of the range with a factor, a test, or the bounds of earlier factoring in imported lists; null if none was imported. */
+	/** For how many exponents of the range the imported GIMPS lists have a factor, a test, or the bounds of earlier factoring; null without lists. */
 	listed: nullable({ factors: 0, tests: 0, bounds: 0 }),
 };
 
@@ -113,7 +124,7 @@ export const NODE_STATE = {
 	/** The node's public key: Ed25519, 43 characters of base64url. */
 	key: "",
 	version: "",
-	/** Peer id to the time when it was last heard from, in Unix seconds. parseLike() leaves it empty, so reading.ts parses it separately. */
+	/** When each peer was last seen, by its id. parseLike() cannot read an object with arbitrary keys, so reading.ts parses this field. */
 	peers: {} as Readonly<Record<string, number>>,
 	/** Exponent of the largest Mersenne prime that this node knows. */
 	biggest_prime: 0,
@@ -130,9 +141,9 @@ export const NODE_STATE = {
 		{
 			peer: NUMBER_OR_NAN,
 			direction: "accepted" as "dialled" | "accepted",
-			/** punched: over UDP, through the routers of both ends; relayed: through a node that both reach. */
+			/** punched: UDP with hole punching through the routers of both ends. relayed: through a third node that both can reach. */
 			way: "tcp" as "tcp" | "punched" | "relayed",
-			/** HOST:PORT of the other end, or of the relay; after "udp:" if it is not TCP. */
+			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */
 			address: "",
 			/** The key that the other end has proved to own. */
 			key: nullable(""),
@@ -146,18 +157,18 @@ export const NODE_STATE = {
 	search: SEARCH_STATE,
 	/** Claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: [{ exponent: 0, originator: 0 }],
-	/** Accepted primes, oldest first: the latest 64. timestamp: when this node accepted it. */
+	/** The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted it. */
 	discoveries: [{ exponent: 0, finder: 0, timestamp: TIME }],
-	/** Primes of others that a test of this node confirmed, oldest first: the latest 64. finder: null if this node doesn't know it. */
+	/** The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder: null if unknown. */
 	confirmations: [{ exponent: 0, finder: NUMBER, timestamp: TIME }],
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: 10,
 	/** The latest 64 nodes with which this node has exchanged messages since it started. */
 	acquaintances: [
 		{
-			/** null for all connections that ended before they had identified their node. */
+			/** Null in the one entry for all connections whose node was not identified. */
 			peer: NUMBER,
-			/** null before its first message. */
+			/** When its last message arrived; null before the first. */
 			heard: nullable(TIME),
 			/** When it was evicted because it had been silent for too long; null if it was not evicted, or has returned. */
 			evicted: nullable(TIME),
@@ -195,7 +206,6 @@ export interface MessageEntry {
 	readonly msg_originator_addr?: string;
 	/** What a message of the shared search is about, in words. */
 	readonly about?: string;
-	/** Unix seconds, with a fraction. */
 	readonly timestamp: number;
 	/** Present on received messages only. */
 	readonly received?: true;
@@ -212,14 +222,14 @@ interface ErrorEntry {
 	readonly peer?: number;
 }
 
-/** What one node saw of a prime that was found. */
+/** What one node saw of a prime or a test broadcast. finds.ts merges these reports. */
 export interface SeenFind {
 	readonly exponent: number;
-	/** The finder according to this node; null until this node has confirmed the prime. */
+	/** The finder according to this node; null until this node has accepted the prime. */
 	readonly finder: number | null;
-	/** Unix seconds at which this node confirmed the prime, found it itself, or started the test broadcast; null if it has not. */
+	/** When this node accepted the prime, found it itself, or started the test broadcast; null if it has not. */
 	readonly agreed: number | null;
-	/** Whether this node confirmed it by a test. Otherwise it found it in the list of known primes, because a test would take too long. */
+	/** Whether this node confirmed another node's prime by a test. If a test would take too long, it relies on the list of known primes. */
 	readonly tested: boolean;
 	/** The PRIME messages about it that this node sent and received, oldest first. */
 	readonly messages: readonly MessageEntry[];
@@ -227,24 +237,25 @@ export interface SeenFind {
 	readonly rumour?: string;
 }
 
+/** The answer of GET /finds. */
 export interface SeenFinds {
 	/** Increases with each change, and is never lower after a restart. */
 	readonly revision: number;
 	readonly finds: readonly SeenFind[];
-	/** PRIME messages of 2^2 - 1: test broadcasts that users started, and those with which nodes introduce themselves on a new link. */
+	/** PRIME messages of 2^2 - 1: test broadcasts, and the greetings on new links from nodes that know no larger prime yet. */
 	readonly rumours?: readonly SeenFind[];
-	/** Unix seconds by the node's clock, to which all other times refer. */
+	/** The time on the node's clock, from which a dashboard can tell whether that clock is wrong. */
 	readonly now?: number;
 }
 
 export interface NodeView {
 	state(): NodeState;
-	/** Returns those of the latest 50 primes whose records have changed after this revision. With 0 it returns all of them. */
+	/** Returns the latest primes and test broadcasts whose records have changed after the given revision; with 0 all of them. */
 	finds(after: number): SeenFinds;
-	/** Returns the latest 200 entries, oldest first, and before them the latest 50 PRIME messages that are older. */
+	/** Returns the latest 200 entries, preceded by up to 50 older PRIME messages. Oldest first. */
 	messageLog(): readonly LogEntry[];
 	counters(): NodeCounters;
-	/** Names the latest log entry: BOOT-SEQUENCE, where SEQUENCE counts the entries, and BOOT is different after each start of the node. */
+	/** The id of the latest log entry, as BOOT-SEQUENCE. BOOT changes with each start of the node, and SEQUENCE counts the entries. */
 	lastEntryId(): string;
 	/** Calls the listener with each new log entry. Returns the function that unsubscribes. */
 	onEntry(listener: (entry: LogEntry) => void): () => void;
@@ -254,12 +265,9 @@ export interface NodeControl {
 	sleep(): void;
 	wakeUp(): void;
 	reset(): void;
-	/** Starts a test broadcast (see RUMOUR in finds.ts), and returns its msg_id; null if none was sent. hops: how far it travels; null: like a prime. */
+	/** Starts a test broadcast that travels `hops` hops (null: as far as a prime). Returns its msg_id, or null if it could not be sent. */
 	rumour(hops: number | null): number | null;
 }
-
-/** Nodes forward a message at most this far, whatever its ttl is. */
-export const RUMOUR_HOPS_MAX = 4;
 
 export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
@@ -267,11 +275,11 @@ export interface ClusterState {
 	readonly delay_ms: number;
 	/** While the cluster is paused, no message arrives, and the nodes' clocks stand still. */
 	readonly is_paused: boolean;
-	/** Messages that were sent and wait for the end of a pause; null if the cluster is not paused, or the nodes have not reported yet. */
+	/** The number of messages that the pause holds back; null if the cluster is not paused, or the nodes have not reported yet. */
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
 	readonly cut: readonly (readonly [number, number])[];
-	/** Only if the cluster is a class. */
+	/** Only in a class: a cluster whose nodes are the programs of students. */
 	readonly lesson?: Lesson;
 }
 
@@ -284,14 +292,14 @@ export interface Lesson {
 export interface Student {
 	readonly id: number;
 	readonly name: string;
-	/** The highest level up to which the student's node passes the judge; 0: none yet. */
+	/** The highest level up to which the student's node passes the judge, which tests conformance to the protocol; 0: none yet. */
 	readonly level: number;
 	/**
 	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon. judging: the judge is at work. judged: see `next`.
 	 * flooding: the node sends far too many messages and is slowed down. ended: the program ended, see `last_words`. away: the student left.
 	 */
 	readonly condition: "starting" | "listening" | "judging" | "judged" | "flooding" | "ended" | "away";
-	/** Unix seconds at which `condition` began. */
+	/** When `condition` began. */
 	readonly since: number;
 	/** The first rule that the node breaks; "" if it breaks none, or was not judged yet. */
 	readonly next: string;
@@ -303,9 +311,9 @@ export interface ClusterNode {
 	readonly id: number;
 	/** null while its process does not run. */
 	readonly pid: number | null;
-	/** Unix seconds at which the cluster restarts it; null if it runs, or a user stopped it. */
+	/** When the cluster will restart it; null if it runs, or a user stopped it. */
 	readonly starts_at: number | null;
-	/** Unix seconds at which it ended; null while it runs, and before its first start. */
+	/** When it ended; null while it runs, and before its first start. */
 	readonly ended_at: number | null;
 	/** The last lines that it wrote to stderr. Absent while it runs, or if it wrote nothing. */
 	readonly last_words?: string;
@@ -331,7 +339,7 @@ export interface ClusterControl {
 	mend(one: number, other: number): boolean;
 }
 
-/** The commands for a cluster, by POST below /cluster, and the arguments of each in the path. */
+/** The commands for a cluster and their arguments, as in POST /cluster/cut/5001/5002. */
 export const CLUSTER_ORDERS = {
 	delay: ["MS"],
 	pause: [],
@@ -364,7 +372,7 @@ export function isNodeEndpoint(name: string): name is NodeEndpoint {
 	return Object.hasOwn(NODE_ENDPOINTS, name);
 }
 
-/** The counters of a daemon since its start, with their names and help texts in /metrics, and a label for those with several values. */
+/** The counters of a daemon. Each row has the name in /metrics, the help text, and the label if the counter is broken down by one. */
 export const COUNTERS = {
 	duplicates: ["duplicate_messages_total", "Messages received that had been seen before."],
 	evictions: ["evictions_total", "Peers evicted because they were silent for too long."],
@@ -377,9 +385,9 @@ export const COUNTERS = {
 	primes_found: ["primes_found_total", "Mersenne primes that this node found by its own search."],
 	primes_confirmed: ["primes_confirmed_total", "Mersenne primes of other nodes that a test of this node confirmed."],
 	claims_refuted: ["claims_refuted_total", "Claimed primes that this node proved to be composite."],
-	pages_written: ["pages_written_total", "Signed blocks that this node added to its own log."],
-	pages_taken: ["pages_taken_total", "Signed blocks of other nodes' logs that were stored here."],
-	pages_refused: ["pages_refused_total", "Signed blocks refused because of a wrong signature or number."],
+	pages_written: ["pages_written_total", "Signed batches of results that this node added to its own journal."],
+	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
+	pages_refused: ["pages_refused_total", "Signed batches refused because of a wrong signature or number."],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result of another node."],
 	tests_done: ["tests_total", "Tests completed."],
@@ -393,6 +401,7 @@ export const COUNTERS = {
 	log_lines_dropped: ["log_lines_dropped_total", "Log lines that were not written, by reason.", "reason"],
 } as const satisfies Readonly<Record<string, readonly [metric: string, help: string, label?: string]>>;
 
+/** A number for each counter; for a counter with a label, a number for each value of the label. */
 export type NodeCounters = {
 	-readonly [Name in keyof typeof COUNTERS]: (typeof COUNTERS)[Name]["length"] extends 3 ? Record<string, number> : number;
 };

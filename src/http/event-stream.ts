@@ -1,81 +1,96 @@
-// The sending side of server-sent events (HTML standard, section 9.2): one EventStream for each reader.
-// A reader that stops reading is disconnected. Browsers reconnect by themselves, and a node's log then resumes after the last event that they have.
+// The sending side of server-sent events (HTML standard, section 9.2), used by GET /events and GET /nodes/events.
+// A client that stops reading is disconnected, so that it cannot fill our memory. Browsers reconnect automatically.
+import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
-import { NO_STORE, type HttpResponse } from "./http.ts";
+import { NO_STORE, type HttpResponse, text } from "./http.ts";
 
-/** Sent to readers: the time that they wait before they reconnect. */
-const RECONNECT_MS = 1_000;
-/** Comments this often show that the connection still works. */
-const HEARTBEAT_EVERY_MS = 5_000;
+/** Clients are asked to wait this long before they reconnect. */
+const RECONNECT_DELAY_MS = 1_000;
+/** The heartbeat is a comment line, which shows the client that the connection still works. */
+const HEARTBEAT_INTERVAL_MS = 5_000;
+
+/** Makes a proxy such as nginx pass on each event immediately. */
+export const UNBUFFERED = { "x-accel-buffering": "no" } as const;
 
 interface EventStreamOptions {
-	/** After a write the next events are collected for this long: many small chunks cost a browser far more than a few large ones. */
-	readonly gatherMs: number;
-	/** Bytes that may wait for the reader before it is disconnected. */
-	readonly unreadMax: number;
-	/** Called once, whichever side ends the stream. */
-	readonly onClose: () => void;
+	/** Events that come sooner after a write are queued and written together: many small chunks cost a browser far more than a few large ones. */
+	readonly minWriteIntervalMs: number;
+	/** The client is disconnected when more than this waits for it. */
+	readonly maxUnreadBytes: number;
 }
 
 interface SendOptions {
-	/** The reader resumes after this event when it reconnects. */
-	readonly id?: string;
-	/** If several events with the same key wait to be written, only the latest one is. */
+	/** A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
+	readonly id?: string | undefined;
+	/** A key. If an event with the same key is still queued, the new event replaces it. */
 	readonly replaces?: string;
-	/** A user waits for this one, so it is written at once. */
+	/** Write it immediately, because a user is waiting for it. */
 	readonly isUrgent?: boolean;
 }
 
+/** A route that answers with an event stream, to a limited number of clients at a time. */
+export class EventRoute {
+	readonly #path: string;
+	readonly #maxClients: number;
+	#clients = 0;
+
+	constructor(path: string, maxClients: number) {
+		this.#path = path;
+		this.#maxClients = maxClients;
+	}
+
+	/** `subscribe` starts to send events to the new client. It returns the function that stops this, which is called when the connection ends. */
+	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
+		if (this.#clients >= this.#maxClients) return text(`too many readers of ${this.#path}\n`, 503);
+		const body = (response: ServerResponse): void => {
+			if (response.destroyed || response.req.method === "HEAD") return void response.end();
+			this.#clients++;
+			response.once("close", () => this.#clients--);
+			response.once("close", subscribe(new EventStream(response, options)));
+		};
+		return { headers: { "content-type": "text/event-stream; charset=utf-8", ...NO_STORE, ...UNBUFFERED }, body };
+	}
+}
+
+/** The stream of events to one client. */
 export class EventStream {
 	readonly #output: Writable;
 	readonly #options: EventStreamOptions;
-	/** Events to be written, in their order. Those that replace no other have a number as their key. */
-	readonly #waiting = new Map<string | number, string>();
-	#count = 0;
-	#writing: NodeJS.Timeout | undefined;
-	#writtenAt = Number.NEGATIVE_INFINITY;
+	/** The text of the next write, by the `replaces` key of each event. Events without such a key get a serial number. */
+	readonly #queue = new Map<string | number, string>();
+	#nextSerial = 0;
+	#writeTimer: NodeJS.Timeout | undefined;
+	#lastWriteAt = Number.NEGATIVE_INFINITY;
 
 	constructor(output: Writable, options: EventStreamOptions) {
 		this.#output = output;
 		this.#options = options;
-		const heart = setInterval(() => output.write(": still here\n\n"), HEARTBEAT_EVERY_MS);
+		const heartbeat = setInterval(() => output.write(": still here\n\n"), HEARTBEAT_INTERVAL_MS);
 		output.once("close", () => {
-			clearInterval(heart);
-			clearTimeout(this.#writing);
-			options.onClose();
+			clearInterval(heartbeat);
+			clearTimeout(this.#writeTimer);
 		});
-		output.write(`retry: ${RECONNECT_MS}\n\n`);
+		output.write(`retry: ${RECONNECT_DELAY_MS}\n\n`);
 	}
 
 	send(event: string, value: unknown, { id, replaces, isUrgent = false }: SendOptions = {}): void {
 		if (this.#output.destroyed) return;
-		const key = replaces ?? this.#count++;
-		this.#waiting.delete(key);
-		this.#waiting.set(key, `${id === undefined ? "" : `id: ${id}\n`}event: ${event}\ndata: ${JSON.stringify(value)}\n\n`);
-		if (isUrgent) clearTimeout(this.#writing);
-		else if (this.#writing !== undefined) return;
-		const wait = isUrgent ? 0 : this.#writtenAt + this.#options.gatherMs - performance.now();
-		this.#writing = setTimeout(() => this.#write(), Math.max(0, wait));
+		const key = replaces ?? this.#nextSerial++;
+		const idLine = id === undefined ? "" : `id: ${id}\n`;
+		this.#queue.delete(key);
+		this.#queue.set(key, `${idLine}event: ${event}\ndata: ${JSON.stringify(value)}\n\n`);
+		if (this.#writeTimer !== undefined && !isUrgent) return;
+		clearTimeout(this.#writeTimer);
+		const waitMs = isUrgent ? 0 : this.#lastWriteAt + this.#options.minWriteIntervalMs - performance.now();
+		this.#writeTimer = setTimeout(() => this.#write(), Math.max(0, waitMs));
 	}
 
 	#write(): void {
-		this.#writing = undefined;
-		this.#writtenAt = performance.now();
-		// Measured before the write: a reader has had time for what was written earlier.
-		if (this.#output.writableLength > this.#options.unreadMax) return void this.#output.destroy();
-		this.#output.write([...this.#waiting.values()].join(""));
-		this.#waiting.clear();
+		this.#writeTimer = undefined;
+		this.#lastWriteAt = performance.now();
+		// Checked before writing, so that only data counts which the client has had time to read.
+		if (this.#output.writableLength > this.#options.maxUnreadBytes) return void this.#output.destroy();
+		this.#output.write([...this.#queue.values()].join(""));
+		this.#queue.clear();
 	}
-}
-
-/** Tells a proxy such as nginx to pass on each event at once. */
-export const UNBUFFERED = { "x-accel-buffering": "no" } as const;
-
-/** open: called with the connection of a reader, to which it attaches an EventStream. */
-export function eventResponse(open: (output: Writable) => void): HttpResponse {
-	return {
-		headers: { "content-type": "text/event-stream; charset=utf-8", ...NO_STORE, ...UNBUFFERED },
-		// HEAD asks for no events, and the reader may have left already.
-		body: (response) => void (response.destroyed || response.req.method === "HEAD" ? response.end() : open(response)),
-	};
 }

@@ -1,24 +1,26 @@
-// The history that a dashboard keeps, so that a page that is opened later shows the same as one that was open from the start: how each prime became
-// known, and the speed of each node. It survives the end of the nodes and, if it is written to a file, the end of the dashboard.
+// What a dashboard remembers, so that a page that is opened late shows the same as one that was open from the start: how each prime spread, and the speed
+// of each node over time. It polls GET /finds of every node and merges the answers (finds.ts); serve.ts sends each change to the browsers.
+// The primes are also written to a file, if one is given, so that they survive a restart of the dashboard.
 import { setTimeout as delay } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
-import type { NodeState, SeenFind, SeenFinds } from "./contract.ts";
-import { type Find, Finds, readFind, readSeenFind, RUMOUR } from "./finds.ts";
-import { type MergedEvent, readJson, type WatchedNode, type WatchedNodes } from "./nodes.ts";
-import { fieldsOf, listOf } from "./schema.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
 import { readFile } from "../platform/retrying-files.ts";
+import type { NodeState, SeenFinds } from "./contract.ts";
+import { type Find, Finds, readFind, readSeenFind, RUMOUR } from "./finds.ts";
+import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
+import { fieldsOf, listOf } from "./schema.ts";
 
-const ASK_EVERY_MS = 5_000;
-/** While a page is open. Nodes send no message when they confirm a prime, so the dashboard has to ask them. */
-const ASK_EVERY_WITH_READERS_MS = 2_000;
-const ANSWER_TIMEOUT_MS = 5_000;
-const PACE_EVERY_MS = 15_000;
+/** Polling is needed because a node sends no message when it confirms a prime. It is faster while somebody watches. */
+const POLL_INTERVAL_MS = 5_000;
+const WATCHED_POLL_INTERVAL_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 5_000;
+const FIRST_SAMPLE_INTERVAL_MS = 15_000;
 /** When there are this many samples, every second one is dropped and the interval doubles: to 30 s after 2 hours, to 1 min after 4 hours. */
-const SAMPLES_MAX = 480;
-/** Smaller differences between the clocks are ignored: a request cannot measure them exactly. */
-const CLOCKS_AGREE_SECONDS = 1;
+const MAX_SAMPLES = 480;
+/** Smaller differences between two clocks are ignored, because a request cannot measure them reliably. */
+const CLOCK_TOLERANCE_SECONDS = 1;
 
+/** The speed of all nodes at one moment. */
 export interface PaceSample {
 	/** Unix seconds. */
 	readonly at: number;
@@ -34,131 +36,136 @@ export interface HistoryPart {
 
 export class History {
 	readonly #nodes: WatchedNodes;
-	/** The file that keeps the history. If it is null, the history is lost when the process ends. */
-	readonly #file: string | null;
+	readonly #file: string | undefined;
 	readonly #finds = new Finds();
 	readonly #listeners = new Set<(change: HistoryPart) => void>();
-	/** The revision up to which the finds of each node are known. */
+	/** The revision in each node's last answer. The next request asks only for what has changed since then. */
 	readonly #revisions = new Map<WatchedNode, number>();
-	readonly #end = new AbortController();
-	readonly #ended: Promise<void>;
-	#pace: PaceSample[] = [];
-	#paceEveryMs = PACE_EVERY_MS;
-	#isSaved = true;
+	readonly #closing = new AbortController();
+	readonly #closed: Promise<void>;
+	#samples: PaceSample[] = [];
+	#sampleIntervalMs = FIRST_SAMPLE_INTERVAL_MS;
+	#isDirty = false;
 
-	constructor(nodes: WatchedNodes, file: string | null = null) {
+	constructor(nodes: WatchedNodes, file?: string) {
 		this.#nodes = nodes;
 		this.#file = file;
 		nodes.onEvent = (event) => this.#onNodeEvent(event);
-		this.#ended = this.#run();
-	}
-
-	async #run(): Promise<void> {
-		await this.#restore();
-		let pacedAt = 0;
-		while (!this.#end.signal.aborted) {
-			await Promise.all(this.#nodes.list.map((node) => this.update(node)));
-			if (Date.now() - pacedAt >= this.#paceEveryMs) {
-				pacedAt = Date.now();
-				await this.#samplePace(pacedAt);
-			}
-			await this.#save();
-			const rest = this.#listeners.size > 0 ? ASK_EVERY_WITH_READERS_MS : ASK_EVERY_MS;
-			await delay(rest, undefined, { signal: this.#end.signal, ref: false }).catch(() => {});
-		}
-		await this.#save();
+		this.#closed = this.#pollUntilClosed();
 	}
 
 	get all(): HistoryPart {
-		return { finds: this.#finds.list(), pace: this.#pace };
+		return { finds: this.#finds.list(), pace: this.#samples };
 	}
 
-	/** Calls the listener with each change. Returns the function that unsubscribes. Changes arrive sooner if the listener also reads the nodes' events. */
+	/** Calls the listener with each change. Returns the function that unsubscribes. */
 	onChange(listener: (change: HistoryPart) => void): () => void {
 		this.#listeners.add(listener);
 		return () => this.#listeners.delete(listener);
 	}
 
-	/** Asks a node at once when it answers again, or has sent or received a PRIME. */
+	/** Resolves when the file is written. Can be called repeatedly. */
+	close(): Promise<void> {
+		this.#closing.abort();
+		return this.#closed;
+	}
+
+	async #pollUntilClosed(): Promise<void> {
+		await this.#load();
+		let sampledAt = 0;
+		while (!this.#closing.signal.aborted) {
+			await Promise.all(this.#nodes.list.map((node) => this.update(node)));
+			if (Date.now() - sampledAt >= this.#sampleIntervalMs) {
+				sampledAt = Date.now();
+				await this.#sampleSpeed(sampledAt);
+			}
+			await this.#save();
+			const intervalMs = this.#listeners.size > 0 ? WATCHED_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+			await delay(intervalMs, undefined, { signal: this.#closing.signal, ref: false }).catch(() => {});
+		}
+		await this.#save();
+	}
+
+	/** Does not wait for the next poll if a node has sent or received a PRIME, or has become reachable. */
 	#onNodeEvent({ node, event, value }: MergedEvent): void {
 		const hasPrime = event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
 		if (hasPrime || value["reachable"] === true) void this.update(node);
 	}
 
-	/** Resolves when the history is written. Can be called repeatedly. */
-	close(): Promise<void> {
-		this.#end.abort();
-		return this.#ended;
+	/** Asks a node what it has seen of primes and test broadcasts since the last request, and adds that to the history. */
+	async update(node: WatchedNode): Promise<void> {
+		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
+		const revision = this.#revisions.get(node) ?? 0;
+		const requestedAt = Date.now() / 1_000;
+		const answer = node.api?.view.finds(revision) ?? (await this.#fetch<SeenFinds>(node, `finds?after=${revision}`));
+		const now = Date.now() / 1_000;
+		if (answer === null || !Array.isArray(answer.finds) || node.id === null) return;
+		this.#revisions.set(node, answer.revision);
+		if (typeof answer.now === "number") updateClockOffset(node, answer.now, requestedAt, now);
+
+		const changedKeys = new Set<string>();
+		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
+			// If the offset would move a time into the future, that time was recorded before the node's clock was set back, and is right as it is.
+			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
+			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
+			const key = seen && this.#finds.add(node.id, seen);
+			if (key !== null) changedKeys.add(key);
+		}
+		if (changedKeys.size === 0) return;
+		this.#isDirty = true;
+		this.#notify({ finds: [...changedKeys].flatMap((key) => this.#finds.get(key) ?? []), pace: [] });
+	}
+
+	async #sampleSpeed(nowMs: number): Promise<void> {
+		const states = await Promise.all(this.#nodes.list.map((node) => this.#fetchState(node)));
+		const sample = { at: nowMs / 1_000, squarings: states.map((state) => state?.search?.squarings_per_second ?? null) };
+		this.#samples.push(sample);
+		this.#notify({ finds: [], pace: [sample] });
+		if (this.#samples.length < MAX_SAMPLES) return;
+		this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
+		this.#sampleIntervalMs *= 2;
 	}
 
 	#notify(change: HistoryPart): void {
 		for (const listener of this.#listeners) listener(change);
 	}
 
-	/** Reads from a node what has changed in its records of primes, and adds it to the history. */
-	async update(node: WatchedNode): Promise<void> {
-		if (node.name === null) this.#nodes.learn(node, await this.#stateOf(node));
-		const after = this.#revisions.get(node) ?? 0;
-		const asked = Date.now() / 1_000;
-		const seen = node.api?.view.finds(after) ?? (await this.#request<SeenFinds>(node, `finds?after=${after}`));
-		const { id } = node;
-		if (seen === null || !Array.isArray(seen.finds) || id === null) return;
-		this.#revisions.set(node, seen.revision);
-		const now = Date.now() / 1_000;
-		const nodeTime = seen.now ?? Number.NaN;
-		// The node took its time at some moment between the request and the answer, so a slow answer alone does not mean that its clock is wrong.
-		const behind = Math.max(asked - nodeTime, Math.min(0, now - nodeTime));
-		// The old correction is kept if the new one is almost the same: with other milliseconds the same message would look like a new one.
-		if (Math.abs(behind - node.behind) > CLOCKS_AGREE_SECONDS) node.behind = Math.abs(behind) > CLOCKS_AGREE_SECONDS ? behind : 0;
-		// A corrected time in the future means that the node's clock was set back after it had recorded this time, which needs no correction then.
-		const shiftOf = (find: SeenFind): number => (Number(find?.agreed) + node.behind > now + CLOCKS_AGREE_SECONDS ? 0 : node.behind);
-		const finds = [...seen.finds, ...listOf(seen.rumours)].flatMap((find) => readSeenFind(find, shiftOf(find as SeenFind)));
-		const changed = new Set(finds.flatMap((find) => this.#finds.add(id, find) ?? []));
-		if (changed.size === 0) return;
-		this.#isSaved = false;
-		this.#notify({ finds: [...changed].flatMap((name) => this.#finds.get(name) ?? []), pace: [] });
+	async #fetchState(node: WatchedNode): Promise<NodeState | null> {
+		return node.api?.view.state() ?? (await this.#fetch<NodeState>(node, "state"));
 	}
 
-	async #samplePace(now: number): Promise<void> {
-		const states = await Promise.all(this.#nodes.list.map((node) => this.#stateOf(node)));
-		const squarings = states.map((state) => state?.search?.squarings_per_second ?? null);
-		const sample = { at: now / 1_000, squarings };
-		this.#pace.push(sample);
-		this.#notify({ finds: [], pace: [sample] });
-		if (this.#pace.length < SAMPLES_MAX) return;
-		this.#pace = this.#pace.filter((_, index) => index % 2 === 1);
-		this.#paceEveryMs *= 2;
+	#fetch<Answer>({ url }: WatchedNode, path: string): Promise<Answer | null> {
+		return fetchJson<Answer>(`${url}/${path}`, AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]));
 	}
 
-	async #stateOf(node: WatchedNode): Promise<NodeState | null> {
-		return node.api?.view.state() ?? (await this.#request<NodeState>(node, "state"));
-	}
-
-	#request<Answer>({ url }: WatchedNode, what: string): Promise<Answer | null> {
-		return readJson<Answer>(`${url}/${what}`, AbortSignal.any([this.#end.signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]));
-	}
-
-	async #restore(): Promise<void> {
-		if (this.#file === null) return;
+	/** The file has one Find per line. Invalid lines are skipped. */
+	async #load(): Promise<void> {
+		if (this.#file === undefined) return;
 		const text = String(await readFile(this.#file).catch(() => ""));
-		const nodes = this.#nodes.list.map(({ id }) => id);
 		for (const line of text.split("\n"))
-			// A line that is incomplete or was not written by this program is skipped.
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
-				// Another cluster may have used this folder before. Its primes are left out, so that the page shows when these nodes find them.
-				if (find !== null && nodes.some((id) => id === null || id in find.agreed)) this.#finds.restore(find);
+				// Another cluster may have used this folder before. Its primes are left out, so that the page shows when our nodes find them.
+				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) this.#finds.restore(find);
 			}, undefined);
 	}
 
 	async #save(): Promise<void> {
-		if (this.#file === null || this.#isSaved) return;
-		this.#isSaved = true;
-		const finds = this.#finds.list().filter(({ exponent }) => exponent !== RUMOUR);
-		const text = finds.map((find) => `${JSON.stringify(find)}\n`);
-		// The history is not essential, so a full disk does not end the process.
-		await writeAtomically(this.#file, text).catch(() => {
-			this.#isSaved = false;
+		if (this.#file === undefined || !this.#isDirty) return;
+		this.#isDirty = false;
+		const primes = this.#finds.list().filter(({ exponent }) => exponent !== RUMOUR);
+		const lines = primes.map((find) => `${JSON.stringify(find)}\n`);
+		// The history is not essential. If the disk is full, we try again after the next poll.
+		await writeAtomically(this.#file, lines).catch(() => {
+			this.#isDirty = true;
 		});
 	}
+}
+
+/** The node read `nodeTime` from its clock at some moment between our request and its answer. So its clock is wrong only if that lies outside this span. */
+function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
+	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
+	// A small change is ignored: with a slightly different timestamp, a message that we already have would look like a new one.
+	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
+	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
 }

@@ -1,6 +1,6 @@
-// The HTTP server for nodes and dashboards, on top of node:http (the classes of the fetch standard would cost each node 7 MB).
-// Pages from other origins can neither read from it nor change anything: the Host header is checked against DNS rebinding, and the Origin header against
-// cross-site request forgery.
+// The HTTP server underneath the routes (serve.ts) and the page for visitors (visitors.ts): limits, security checks, and simple types for requests and
+// responses. It uses node:http directly, because the Request and Response classes of the fetch standard would cost each node 7 MB.
+// Other websites can neither read nor change anything: the Host header is checked against DNS rebinding, the Origin header against request forgery.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
@@ -8,12 +8,12 @@ import type { Duplex } from "node:stream";
 import { formatAddress, isLoopback } from "../common/address.ts";
 
 /** Far more than a few browsers and a monitor need, and far below the 1,024 files that a process can have open. WebSockets do not count. */
-const CONNECTIONS_MAX = 128;
+const MAX_CONNECTIONS = 128;
 /** A connection without a request within this time is closed. */
 const HEADERS_TIMEOUT_MS = 10_000;
-const CHECK_EVERY_MS = 2_000;
-/** A reader that takes nothing of its answer for this long is disconnected. */
-const STALLED_MS = 15_000;
+const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
+/** A connection on which no data moves for this long is closed, for example because the client has stopped reading. */
+const IDLE_TIMEOUT_MS = 15_000;
 
 export interface HttpRequest {
 	readonly method: string;
@@ -37,8 +37,8 @@ export function json(value: unknown, status = 200, headers: HttpResponse["header
 	return { status, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(value) };
 }
 
-export function text(words: string, status = 200): HttpResponse {
-	return { status, headers: { "content-type": "text/plain; charset=UTF-8" }, body: words };
+export function text(body: string, status = 200): HttpResponse {
+	return { status, headers: { "content-type": "text/plain; charset=UTF-8" }, body };
 }
 
 export interface ServerOptions {
@@ -54,58 +54,67 @@ export interface ServerOptions {
 	readonly upgrade?: ((request: HttpRequest, incoming: IncomingMessage, socket: Duplex, head: Buffer) => void) | undefined;
 }
 
-/** Returns the server's URL with its actual port and no slash at the end, and close(). Rejects with the system's error, such as EADDRINUSE. */
-export async function listen(options: ServerOptions, answer: (request: HttpRequest) => HttpResponse | Promise<HttpResponse>) {
-	const { host } = options;
-	const server = createServer({ headersTimeout: HEADERS_TIMEOUT_MS, connectionsCheckingInterval: CHECK_EVERY_MS }, (incoming, response) => {
-		// The client may disconnect at any time, which is no error.
+export interface HttpServer {
+	/** Contains the actual port, and has no slash at the end. */
+	readonly url: string;
+	readonly close: () => Promise<void>;
+}
+
+/** Starts a server that passes each permitted request to `answer`. Rejects with the system's error, such as EADDRINUSE. */
+export async function listen(options: ServerOptions, answer: (request: HttpRequest) => Promise<HttpResponse>): Promise<HttpServer> {
+	const { host, upgrade } = options;
+	const server = createServer({ headersTimeout: HEADERS_TIMEOUT_MS, connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS });
+	server.on("request", async (incoming, response) => {
+		// The client may disconnect at any time, which is not an error.
 		response.on("error", () => {});
-		respond(incoming, response).catch((error: unknown) => {
-			// For example, a build or a virus scanner may have locked a file of the page. The node continues.
+		try {
+			const request = parseRequest(incoming);
+			const reason = refusal(request, options);
+			writeResponse(response, reason === null ? await answer(request) : text(`${reason}\n`, 403));
+		} catch (error) {
+			// For example, a build or a virus scanner may have locked a file of the page. The node keeps running.
 			process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
 			if (response.headersSent) response.destroy();
 			else response.writeHead(500).end("this server could not answer\n");
-		});
+		}
 	});
-	const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
-		const request = parseRequest(incoming);
-		const reason = refusal(request, options);
-		const { status = 200, headers, body } = reason === null ? await answer(request) : text(`${reason}\n`, 403);
-		response.statusCode = status;
-		// HTTP/1.1 keeps connections open without this header. Some simple proxies forward it to their own clients, which is an error.
-		response.removeHeader("connection");
-		const safe = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
-		for (const [name, value] of Object.entries({ ...safe, ...headers })) response.setHeader(name, value);
-		if (typeof body === "function") body(response);
-		else response.end(body);
-	};
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
 		const request = parseRequest(incoming);
-		// Browsers let every website open a WebSocket to every address, so the origin is checked as for a POST request.
-		const isAllowed = options.upgrade !== undefined && refusal({ ...request, method: "POST" }, options) === null;
-		if (isAllowed) {
-			// WebSockets do not count as connections, or they would keep other readers out. upgrade() limits their number.
-			server.maxConnections++;
-			socket.once("close", () => server.maxConnections--);
-			options.upgrade?.(request, incoming, socket, head);
-		} else socket.end("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
+		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
+		if (upgrade === undefined || refusal({ ...request, method: "POST" }, options) !== null) return refuseUpgrade(socket, "403 Forbidden");
+		// WebSockets must not use up the connection limit, or they would lock out other clients. `upgrade` limits their number.
+		server.maxConnections++;
+		socket.once("close", () => server.maxConnections--);
+		upgrade(request, incoming, socket, head);
 	});
-	server.maxConnections = CONNECTIONS_MAX;
-	server.timeout = STALLED_MS;
+	server.maxConnections = MAX_CONNECTIONS;
+	server.timeout = IDLE_TIMEOUT_MS;
 	server.on("drop", () => options.onRefused?.());
 	server.listen(options.port, host);
 	await once(server, "listening");
 	const { port } = server.address() as AddressInfo;
-	/** If the server listens on all addresses, its URL has the loopback address. */
-	const reachable = host === "::" ? "::1" : host.replace(/^(0\.0\.0\.0)?$/, "127.0.0.1");
+	// If the server listens on all addresses, its URL has the loopback address.
+	const urlHost = host === "::" ? "::1" : host.replace(/^(0\.0\.0\.0)?$/, "127.0.0.1");
 	const close = async (): Promise<void> => {
 		if (!server.listening) return;
-		const closed = once(server, "close");
-		server.close();
-		server.closeAllConnections();
-		await closed;
+		server.close().closeAllConnections();
+		await once(server, "close");
 	};
-	return { url: `http://${formatAddress({ host: reachable, port })}`, close };
+	return { url: `http://${formatAddress({ host: urlHost, port })}`, close };
+}
+
+function writeResponse(response: ServerResponse, { status = 200, headers, body }: HttpResponse): void {
+	response.statusCode = status;
+	// HTTP/1.1 keeps connections open without this header, and some simple proxies wrongly forward it to their own clients.
+	response.removeHeader("connection");
+	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
+	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
+	if (typeof body === "function") body(response);
+	else response.end(body);
+}
+
+export function refuseUpgrade(socket: Duplex, status: string): void {
+	socket.end(`HTTP/1.1 ${status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`);
 }
 
 function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): HttpRequest {
@@ -118,19 +127,19 @@ function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): 
 export function refusal({ method, headers }: Pick<HttpRequest, "method" | "headers">, options: Omit<ServerOptions, "port">): string | null {
 	const { host, origin, "sec-fetch-site": site } = headers;
 	const name = hostName(host);
-	if (name === null || !isServed(name, options)) {
+	if (name === null || !isAllowedHost(name, options)) {
 		const remedy = name === null || isLoopback(options.host) ? "" : `; give its address, or start it with --http-allow ${name}`;
 		return `refused: this server does not answer to the host ${JSON.stringify(host ?? "")}${remedy}`;
 	}
 	if (method === "GET" || method === "HEAD") return null;
-	if (origin !== undefined && /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase() !== host?.toLowerCase())
-		return "refused: a page from another origin may not change this node";
+	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin ?? "")?.[1]?.toLowerCase();
+	if (origin !== undefined && originHost !== host?.toLowerCase()) return "refused: a page from another origin may not change this node";
 	if (site !== undefined && site !== "same-origin" && site !== "none") return "refused: a page from another site may not change this node";
 	return null;
 }
 
 /** DNS rebinding always uses a name, so a server that other machines can reach also accepts any IP address. */
-function isServed(name: string, { host, allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
+function isAllowedHost(name: string, { host, allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
 	if (isLoopback(name) || allowedHosts.some((allowed) => allowed.toLowerCase() === name)) return true;
 	return !isLoopback(host.toLowerCase()) && (name === host.toLowerCase() || isIP(name) !== 0);
 }

@@ -1,13 +1,14 @@
-// Metrics of a node for Prometheus, in a registry of its own. All values are read from the node's state and counters at each scrape.
+// The Prometheus metrics of a node, for GET /metrics. The gauges are listed here, the counters in contract.ts. No values are stored in the metrics: each
+// scrape reads them from the node's state and counters.
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import { COUNTERS, type NodeCounters, type NodeState, type NodeView, type TestingState } from "./contract.ts";
 
-type Labelled = Readonly<Record<string, number>>;
+type ValuesByLabel = Readonly<Record<string, number>>;
 
-/** Peers can send any number of message types. Those beyond this many are counted together. */
-const LABEL_VALUES_MAX = 64;
+/** Peers can invent any number of message types. Label values beyond this number are counted together as "other". */
+const MAX_LABEL_VALUES = 64;
 
-const GAUGES: readonly [name: string, help: string, value: (state: NodeState) => number | Labelled, label?: string][] = [
+const GAUGES: readonly [name: string, help: string, value: (state: NodeState) => number | ValuesByLabel, label?: string][] = [
 	["awake", "1 while the node is awake, 0 while it sleeps.", (state) => (state.awake ? 1 : 0)],
 	["peers", "Peers in the peer list.", (state) => Object.keys(state.peers).length],
 	["links", "Connections to identified peers.", (state) => state.links.length],
@@ -17,37 +18,32 @@ const GAUGES: readonly [name: string, help: string, value: (state: NodeState) =>
 	["search_workers", "Compute processes.", (state) => state.search.workers],
 	["search_above_exponent", "The search tests exponents above this one; 0 while it pauses.", (state) => state.search.above ?? 0],
 	["search_frontier_exponent", "The lowest exponent without a result; 0 if there is none.", (state) => state.search.frontier ?? 0],
-	["records", "Results in all signed logs that are stored here.", (state) => state.search.records],
-	["journals", "Signed logs that are stored here, including this node's own.", (state) => state.search.journals],
+	["records", "Results in all journals that are stored here.", (state) => state.search.records],
+	["journals", "Journals (signed logs of results) stored here, including this node's own.", (state) => state.search.journals],
 	["disputed_exponents", "Exponents for which nodes report different results.", (state) => state.search.settled.disputed],
 	["leases", "Keys that have reserved exponents, including this node's.", (state) => state.search.keys_at_work],
 	["cells_leased", "Blocks of exponents that any node has reserved.", (state) => state.search.cells_leased],
 	["cells_held", "Blocks of exponents that this node has reserved.", (state) => state.search.cells_held],
 	["tests_running", "Tests that are running.", (state) => state.search.testing.length],
 	["start_time_seconds", "Unix time at which the node started.", (state) => state.started],
-	["links_by_way", "Connections to identified peers, by transport.", (state) => waysOf(state), "way"],
+	["links_by_way", "Connections to identified peers, by transport.", countLinksByTransport, "way"],
 	["keys", "Keys of other nodes, by how far this node trusts them.", (state) => state.search.keys, "standing"],
-	["test_exponent", "Exponent of each running test.", ofTests((test) => test.exponent), "place"],
-	[
-		"test_progress_ratio",
-		"Progress of each running test, from 0 to 1, including its search for factors.",
-		ofTests((test) => test.done),
-		"place",
-	],
-	["test_iteration_seconds", "Seconds per squaring of each running test.", ofTests((test) => test.ms_per_iteration / 1_000), "place"],
-	["test_remaining_seconds", "Remaining seconds of each running test.", ofTests((test) => test.to_go), "place"],
+	["test_exponent", "Exponent of each running test.", perTest((test) => test.exponent), "place"],
+	["test_progress_ratio", "Progress of each running test, including factoring, from 0 to 1.", perTest((test) => test.done), "place"],
+	["test_iteration_seconds", "Seconds per squaring of each running test.", perTest((test) => test.ms_per_iteration / 1_000), "place"],
+	["test_remaining_seconds", "Remaining seconds of each running test.", perTest((test) => test.to_go), "place"],
 	["build_info", "1, with the program's version as a label.", (state) => ({ [state.version]: 1 }), "version"],
 ];
 
-function waysOf({ links }: NodeState): Labelled {
+function countLinksByTransport({ links }: NodeState): ValuesByLabel {
 	const ways = { tcp: 0, punched: 0, relayed: 0 };
 	for (const { way } of links) ways[way]++;
 	return ways;
 }
 
-/** Labelled by position, because a label for each exponent would create a new time series for every test. */
-function ofTests(value: (test: TestingState) => number): (state: NodeState) => Labelled {
-	return ({ search }) => Object.fromEntries(search.testing.slice(0, LABEL_VALUES_MAX).map((test, place) => [String(place), value(test)]));
+/** The label "place" is the test's index in the list. With the exponent as the label, every test would create a new time series. */
+function perTest(value: (test: TestingState) => number): (state: NodeState) => ValuesByLabel {
+	return ({ search }) => Object.fromEntries(search.testing.slice(0, MAX_LABEL_VALUES).map((test, index) => [index, value(test)]));
 }
 
 /** Before the first sample of the event loop's lag, prom-client prints NaN or the largest value of its counter. These lines are removed. */
@@ -59,14 +55,14 @@ export function createNodeMetrics(view: NodeView) {
 	registry.setDefaultLabels({ node: String(id), name });
 	collectDefaultMetrics({ register: registry });
 	for (const [field, [metric, help, label]] of Object.entries<readonly [string, string, string?]>(COUNTERS))
-		registry.registerMetric(new Counter(readAtScrape(metric, help, label, () => view.counters()[field as keyof NodeCounters])));
+		registry.registerMetric(new Counter(metricConfig(metric, help, label, () => view.counters()[field as keyof NodeCounters])));
 	for (const [metric, help, value, label] of GAUGES)
-		registry.registerMetric(new Gauge(readAtScrape(metric, help, label, () => value(view.state()))));
+		registry.registerMetric(new Gauge(metricConfig(metric, help, label, () => value(view.state()))));
 	return { contentType: registry.contentType, text: async () => (await registry.metrics()).replaceAll(UNMEASURED, "") };
 }
 
 /** Returns the configuration of a metric whose values are read at each scrape. */
-function readAtScrape(metric: string, help: string, label: string | undefined, read: () => number | Labelled) {
+function metricConfig(metric: string, help: string, label: string | undefined, read: () => number | ValuesByLabel) {
 	return {
 		name: `gimps_node_${metric}`,
 		help,
@@ -76,8 +72,8 @@ function readAtScrape(metric: string, help: string, label: string | undefined, r
 			this.reset();
 			const value = read();
 			if (typeof value === "number") return this.inc(value);
-			for (const [place, [key, count]] of Object.entries(value).entries())
-				this.inc({ [label!]: place < LABEL_VALUES_MAX ? key : "other" }, count);
+			for (const [index, [key, count]] of Object.entries(value).entries())
+				this.inc({ [label!]: index < MAX_LABEL_VALUES ? key : "other" }, count);
 		},
 	};
 }

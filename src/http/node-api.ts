@@ -1,73 +1,122 @@
-// The HTTP endpoints of one node: its state, log, events and metrics, and the commands that change it.
-// They read the node through its NodeView and change it through its NodeControl, so any implementation of the two can be served.
-import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint, type NodeView, RUMOUR_HOPS_MAX } from "./contract.ts";
-import { eventResponse, EventStream } from "./event-stream.ts";
+// The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that change it. serve.ts routes requests here.
+// The endpoints use only the interfaces NodeView and NodeControl, so they can serve our own daemon as well as a user's program that we observe.
+import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint, type NodeView, type LogEntry } from "./contract.ts";
+import { EventRoute } from "./event-stream.ts";
 import { NO_STORE, json, type HttpRequest, type HttpResponse, text } from "./http.ts";
 import type { createNodeMetrics } from "./metrics.ts";
-import { followNode, type NodeEvent } from "./node-events.ts";
 
-/** Readers of GET /events at a time. */
-const READERS_MAX = 64;
-/** Far more than the state and the log of a node, which a reader is sent at once. */
-const UNREAD_MAX = 2 * 1024 * 1024;
+const MAX_EVENT_CLIENTS = 64;
+/** Far more than the state and the message log of a node, which a new client receives all at once. */
+const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
+const STATE_POLL_INTERVAL_MS = 1_000;
+/** New log entries are collected for this long, and then sent as one event. */
+const ENTRY_DELAY_MS = 100;
+/** Nodes forward a message at most this far, whatever its ttl is. */
+const MAX_HOPS = 4;
 
-export type NodeApi = ReturnType<typeof createNodeApi>;
-
-/** Requests must come through the server in http.ts, which refuses those of other websites. */
-export function createNodeApi(view: NodeView, control: NodeControl) {
-	let readers = 0;
-	let metrics: Promise<ReturnType<typeof createNodeMetrics>> | null = null;
-	const command = (run: () => void) => () => {
-		run();
-		return text("OK");
-	};
-	const answers: Readonly<
-		Record<NodeEndpoint, (parameters: URLSearchParams, request: HttpRequest) => HttpResponse | Promise<HttpResponse>>
-	> = {
-		state: () => json(view.state(), 200, NO_STORE),
-		message_log: () => json(view.messageLog(), 200, NO_STORE),
-		finds: (parameters) => json({ now: Date.now() / 1_000, ...view.finds(Number(parameters.get("after")) || 0) }, 200, NO_STORE),
-		healthz: () => text("OK"),
-		events: (_, { headers }) => {
-			if (readers >= READERS_MAX) return text("too many readers of /events\n", 503);
-			return eventResponse((output) => {
-				readers++;
-				const onClose = (): void => {
-					readers--;
-					unsubscribe();
-				};
-				const stream = new EventStream(output, { gatherMs: 0, unreadMax: UNREAD_MAX, onClose });
-				const send = ({ event, value, ...id }: NodeEvent): void => stream.send(event, value, id);
-				const unsubscribe = followNode(view, send, headers["last-event-id"]?.toString());
-			});
-		},
-		metrics: async () => {
-			// Created at the first scrape, since loading it takes a while and measuring the event loop costs a little from then on.
-			metrics ??= import("./metrics.ts").then((made) => made.createNodeMetrics(view));
-			const { contentType, text: read } = await metrics;
-			return { headers: { "content-type": contentType }, body: await read() };
-		},
-		sleep: command(() => control.sleep()),
-		wake_up: command(() => control.wakeUp()),
-		reset: command(() => control.reset()),
-		rumour: (parameters) => {
-			const hops = parameters.get("hops");
-			if (hops !== null && !(/^[0-9]+$/.test(hops) && Number(hops) >= 1 && Number(hops) <= RUMOUR_HOPS_MAX))
-				return json({ error: `hops must be a number from 1 to ${RUMOUR_HOPS_MAX}, as in ?hops=3` }, 400);
-			const msg_id = control.rumour(hops === null ? null : Number(hops));
-			if (msg_id !== null) return json({ msg_originator: view.state().id, msg_id });
-			return json({ error: view.state().awake ? "too many test broadcasts: wait a second" : "the node is asleep: wake it up first" }, 409);
-		},
-	};
-	return {
-		answer: (request: HttpRequest, name: NodeEndpoint): HttpResponse | Promise<HttpResponse> =>
-			refuseMethod(request, name) ?? answers[name](new URLSearchParams(request.query), request),
-		view,
-	};
+/** An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id of the last one (NodeView.lastEntryId). */
+export interface NodeEvent {
+	readonly event: string;
+	readonly value: unknown;
+	readonly id?: string;
 }
 
-/** Returns the answer to a request whose HTTP method is not that of the endpoint, otherwise null. */
-export function refuseMethod({ method }: HttpRequest, name: NodeEndpoint): HttpResponse | null {
-	const allowed = NODE_ENDPOINTS[name];
-	return method.replace("HEAD", "GET") === allowed ? null : json({ error: `${name} is for ${allowed}` }, 405, { allow: allowed });
+export class NodeApi {
+	readonly view: NodeView;
+	readonly #control: NodeControl;
+	readonly #events = new EventRoute("/events", MAX_EVENT_CLIENTS);
+	#metrics: Promise<ReturnType<typeof createNodeMetrics>> | undefined;
+
+	constructor(view: NodeView, control: NodeControl) {
+		this.view = view;
+		this.#control = control;
+	}
+
+	/** The caller has checked the request's HTTP method, with wrongMethodResponse(). */
+	async answer(request: HttpRequest, endpoint: NodeEndpoint): Promise<HttpResponse> {
+		const parameters = new URLSearchParams(request.query);
+		switch (endpoint) {
+			case "state":
+				return json(this.view.state(), 200, NO_STORE);
+			case "message_log":
+				return json(this.view.messageLog(), 200, NO_STORE);
+			case "finds":
+				return json({ now: Date.now() / 1_000, ...this.view.finds(Number(parameters.get("after")) || 0) }, 200, NO_STORE);
+			case "events":
+				return this.#events.respond({ minWriteIntervalMs: 0, maxUnreadBytes: MAX_UNREAD_BYTES }, (stream) =>
+					this.subscribe(({ event, value, id }) => stream.send(event, value, { id }), request.headers["last-event-id"]?.toString()),
+				);
+			case "metrics": {
+				// Loaded at the first scrape: the library takes a while to load, and from then on it monitors the event loop, which costs a little.
+				this.#metrics ??= import("./metrics.ts").then((module) => module.createNodeMetrics(this.view));
+				const metrics = await this.#metrics;
+				return { headers: { "content-type": metrics.contentType }, body: await metrics.text() };
+			}
+			case "rumour":
+				return this.#startTestBroadcast(parameters.get("hops"));
+			case "sleep":
+			case "wake_up":
+			case "reset":
+				this.#control[endpoint === "wake_up" ? "wakeUp" : endpoint]();
+				return text("OK");
+			case "healthz":
+				return text("OK");
+		}
+	}
+
+	/**
+	 * Sends the node's state and message log to the listener, and from then on each changed state and all new log entries. A client that reconnects
+	 * passes `lastEventId`, and receives only the entries that it has missed. Returns the function that unsubscribes.
+	 */
+	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
+		let lastStateJson = "";
+		const sendStateIfChanged = (): void => {
+			const state = this.view.state();
+			const stateJson = JSON.stringify(state);
+			if (stateJson !== lastStateJson) listener({ event: "state", value: state });
+			lastStateJson = stateJson;
+		};
+		const unsent = this.#entriesAfter(lastEventId);
+		let entryTimer: NodeJS.Timeout | undefined;
+		const sendEntries = (): void => {
+			entryTimer = undefined;
+			if (unsent.length > 0) listener({ event: "message", value: unsent.splice(0), id: this.view.lastEntryId() });
+		};
+		sendStateIfChanged();
+		sendEntries();
+		const stateTimer = setInterval(sendStateIfChanged, STATE_POLL_INTERVAL_MS);
+		const unsubscribe = this.view.onEntry((entry) => {
+			unsent.push(entry);
+			entryTimer ??= setTimeout(sendEntries, ENTRY_DELAY_MS);
+		});
+		return () => {
+			unsubscribe();
+			clearInterval(stateTimer);
+			clearTimeout(entryTimer);
+		};
+	}
+
+	/** Returns the whole log if the id is empty, or stems from an earlier run of the node. */
+	#entriesAfter(id: string): LogEntry[] {
+		const [boot, sequence] = id.split("-");
+		const [currentBoot, currentSequence] = this.view.lastEntryId().split("-");
+		if (boot !== currentBoot) return [...this.view.messageLog()];
+		const missed = Number(currentSequence) - Number(sequence);
+		return missed <= 0 ? [] : this.view.messageLog().slice(-missed);
+	}
+
+	#startTestBroadcast(hops: string | null): HttpResponse {
+		if (hops !== null && !(/^[0-9]+$/.test(hops) && Number(hops) >= 1 && Number(hops) <= MAX_HOPS))
+			return json({ error: `hops must be a number from 1 to ${MAX_HOPS}, as in ?hops=3` }, 400);
+		const msg_id = this.#control.rumour(hops === null ? null : Number(hops));
+		const { id, awake } = this.view.state();
+		if (msg_id !== null) return json({ msg_originator: id, msg_id });
+		return json({ error: awake ? "too many test broadcasts: wait a second" : "the node is asleep: wake it up first" }, 409);
+	}
+}
+
+/** Returns the error response if the request does not use the endpoint's HTTP method, otherwise null. */
+export function wrongMethodResponse({ method }: HttpRequest, endpoint: NodeEndpoint): HttpResponse | null {
+	const allowed = NODE_ENDPOINTS[endpoint];
+	return method.replace("HEAD", "GET") === allowed ? null : json({ error: `${endpoint} is for ${allowed}` }, 405, { allow: allowed });
 }

@@ -1,21 +1,22 @@
-// The files of the built pages, with the headers that keep each page from loading or sending anything elsewhere.
+// Serves the static files of the web pages, which the build puts into dist/. Each file gets a Content-Security-Policy, which prevents the page from
+// loading anything from other servers or sending anything to them.
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { readIfPresent } from "../platform/atomic-file.ts";
 import { type HttpResponse, text } from "./http.ts";
 
-/** This relative path is right both from src/http and from dist/cli. */
+/** The path works from both src/http and dist/cli. */
 const BUILT_PAGE = new URL("../../dist/page/", import.meta.url);
 
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
 	html: "text/html; charset=utf-8",
 	js: "text/javascript; charset=utf-8",
 	css: "text/css; charset=utf-8",
 	svg: "image/svg+xml",
 };
 
-/** Returns the Content-Security-Policy of a page. What is not given here may come from this server only, and no other page may frame it. */
+/** Returns a Content-Security-Policy. Kinds of content that `allowed` does not name may come from this server only. */
 export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string }): string {
 	const sources = { script: "'self'", style: "'self'", img: "'self'", connect: "'self'", worker: "'self'", ...allowed };
 	const rules = Object.entries(sources).map(([kind, from]) => `${kind}-src ${from}`);
@@ -23,8 +24,8 @@ export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | 
 }
 
 const POLICY = contentPolicy({});
-/** The page that simulates its network. It runs the visitor's code, so it may send no requests (blob: is its own data): that code cannot reach the nodes of this server. */
-const SIMULATION: Readonly<Record<string, string>> = {
+/** gossip.html simulates a network in the browser and runs code that the user types. Its policy forbids all requests, so that code cannot reach our nodes. */
+const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
 	"micropython.js": "../standalone/micropython.js",
 };
@@ -36,26 +37,22 @@ const SIMULATION_POLICY = contentPolicy({
 	worker: "blob:",
 });
 
-const PAGE_HEADERS: Readonly<Record<string, string>> = {
-	"referrer-policy": "no-referrer",
-	"cross-origin-opener-policy": "same-origin",
-	vary: "accept-encoding",
-};
-
-/** Names of files of the page. None of them leads out of its folder. */
+/** Valid file names. None of them leads out of the folder. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
 /** path: relative to the folder of the page; "" is the page itself. Returns null if there is no such file. */
 export async function readPageFile(path: string, acceptsGzip: boolean): Promise<HttpResponse | null> {
 	const name = path === "" ? "index.html" : path;
-	const type = TYPES[name.split(".").at(-1) ?? ""];
+	const type = CONTENT_TYPES[name.split(".").at(-1) ?? ""];
 	if (type === undefined || !PAGE_FILE.test(name)) return null;
-	const simulation = SIMULATION[name];
+	const simulation = SIMULATION_FILES[name];
 	const bytes = await readIfPresent(fileURLToPath(new URL(simulation ?? name, BUILT_PAGE)));
-	if (bytes === undefined)
-		return path === "" ? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503) : null;
+	if (bytes === undefined && path !== "") return null;
+	if (bytes === undefined) return text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503);
 	const headers = {
-		...PAGE_HEADERS,
+		"referrer-policy": "no-referrer",
+		"cross-origin-opener-policy": "same-origin",
+		vary: "accept-encoding",
 		"content-security-policy": simulation === undefined ? POLICY : SIMULATION_POLICY,
 		"content-type": type,
 		"cache-control": path.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache",

@@ -1,51 +1,55 @@
-// Parses states and log lines of nodes for the page and `gimps-node status`, also those of older nodes and of other programs.
-// Accepts any input and never throws. Unknown fields are kept, so that the page can list them.
+// Parses a node's state (GET /state) and the entries of its message log into the form in which the page and `gimps-node status` show them.
+// The node may be an older version, or a user's own program, so any input is accepted: missing fields get defaults, and nothing throws.
 import { type LinkState, NODE_STATE, type SearchState, type TestingState } from "./contract.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "./schema.ts";
 
-/** Known fields that the page lists together with the unknown ones, because it has no other place for them. */
-const SHOWN_AS_THEY_ARE = new Set(["port", "version", "msg_id", "confirmations"]);
+/** Fields that no view of the page displays. The page lists them as raw values, together with fields that it does not know. */
+const UNDISPLAYED_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
 export type ShownState = ReturnType<typeof readState>;
 
-/** behind: seconds by which the node's clock is behind; all its times are corrected by that. */
-export function readState(raw: unknown, behind = 0) {
+/** `clockOffset` seconds are added to all times, for a node whose clock is wrong. */
+export function readState(raw: unknown, clockOffset = 0) {
 	const fields = fieldsOf(raw);
-	const { links, acquaintances, ...state } = parseLike(NODE_STATE, raw, behind);
-	const id = firstOf(state.id, state.port, 0);
-	const heard = Object.entries(fieldsOf(fields["peers"])).map(([peer, at]) => [Number(peer), timeOf(at, behind)] as const);
-	const peers = new Map(heard.filter((one): one is readonly [number, number] => Number.isInteger(one[0]) && one[1] !== null));
-	/** How each linked peer is reached. */
-	const ways = new Map(links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, wayOf(link)] as const));
+	const { links, acquaintances, ...state } = parseLike(NODE_STATE, raw, clockOffset);
+	const id = firstReported(state.id, state.port, 0);
+	/** When each peer was last seen. */
+	const peers = new Map<number, number>();
+	for (const [peer, rawTime] of Object.entries(fieldsOf(fields["peers"]))) {
+		const time = timeOf(rawTime, clockOffset);
+		if (Number.isInteger(Number(peer)) && time !== null) peers.set(Number(peer), time);
+	}
+	/** The link to each peer. */
+	const ways = new Map(links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, describeLink(link)] as const));
 	return {
 		...state,
 		id,
 		name: state.name || String(id),
 		search: readSearch(state.search),
 		peers,
-		biggest_prime_sender: firstOf(state.biggest_prime_sender, id),
-		biggest_prime_digits: firstOf(state.biggest_prime_digits, Math.floor(state.biggest_prime * Math.log10(2)) + 1),
-		// Nodes of the base protocol alone don't report links: each of their peers counts as linked.
+		biggest_prime_sender: firstReported(state.biggest_prime_sender, id),
+		biggest_prime_digits: firstReported(state.biggest_prime_digits, Math.floor(state.biggest_prime * Math.log10(2)) + 1),
+		// A node that implements only the base protocol reports no links. Each of its peers then counts as linked.
 		linked: [...(fields["links"] === undefined ? peers : ways).keys()],
 		ways,
-		acquaintances: acquaintances.map(({ evicted, ...one }) => ({
-			...one,
-			// An eviction long after the last message is not shown: then the node was in the peer list only because others had named it.
-			evicted: one.heard !== null && evicted !== null && evicted - one.heard < 2 * state.stale_after ? evicted : null,
+		acquaintances: acquaintances.map(({ evicted, ...peer }) => ({
+			...peer,
+			// An eviction long after the last message is not shown: that node was in the peer list only because other nodes had mentioned it.
+			evicted: peer.heard !== null && evicted !== null && evicted - peer.heard < 2 * state.stale_after ? evicted : null,
 		})),
-		/** Names of the fields that the node reported; those of its search start with "search.". All other fields have default values here. */
+		/** The fields that the node really reported, such as "name" or "search.frontier". All others have default values here. */
 		reported: new Set([...Object.keys(fields), ...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`)]),
-		/** Every field that has no place of its own on the page, in the node's order. */
-		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || SHOWN_AS_THEY_ARE.has(field)),
+		/** The fields that the page lists as raw values. */
+		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || UNDISPLAYED_FIELDS.has(field)),
 	};
 }
 
 /** Returns the first number that is not NaN. Fields that the node did not report are NaN. */
-function firstOf(...numbers: readonly number[]): number {
+function firstReported(...numbers: readonly number[]): number {
 	return numbers.find((number) => !Number.isNaN(number))!;
 }
 
-function wayOf({ direction, way, round_trip: ms, key, name, since }: LinkState) {
+function describeLink({ direction, way, round_trip: ms, key, name, since }: LinkState) {
 	return {
 		since,
 		isDialled: direction === "dialled",
@@ -69,27 +73,28 @@ function readSearch({ testing, listed, strip, ...search }: SearchState) {
 		...search,
 		isShared: search.mode === "shared",
 		testing: testing.map(({ done, to_go, ...test }): TestingState => {
-			// Older nodes report only the progress of the present stage.
-			const part = firstOf(done, test.iterations === 0 ? 0 : test.iteration / test.iterations);
-			return { ...test, done: Math.min(1, Math.max(0, part)), to_go: Math.max(0, firstOf(to_go, test.eta)) };
+			// Older nodes report only the progress of the current stage.
+			const progress = firstReported(done, test.iterations === 0 ? 0 : test.iteration / test.iterations);
+			return { ...test, done: Math.min(1, Math.max(0, progress)), to_go: Math.max(0, firstReported(to_go, test.eta)) };
 		}),
 		/** For example "33,012 exponents with a factor, ...". Null if the node has imported no list. */
-		listed: listed === null ? null : listedWords(listed),
+		listed: listed === null ? null : describeImportedLists(listed),
 		/** Null if the bounds of its columns are missing or not ascending, since it cannot be drawn then. */
 		strip: bounds.length > 1 && isAscending ? strip : null,
 	};
 }
 
-function listedWords({ factors, tests, bounds }: NonNullable<SearchState["listed"]>): string {
+function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchState["listed"]>): string {
 	const [factored, tested, tried] = [factors, tests, bounds].map((count) => count.toLocaleString("en"));
 	return `${factored} exponents with a factor, ${tested} tested by others, ${tried} factored by others`;
 }
 
 /** Shorter tests are not shown: they end before a user has read about them. */
-const LONG_SECONDS = 15;
+const LONG_TEST_SECONDS = 15;
 
+/** Returns a running test that is worth showing. Its whole duration is to_go / (1 - done). */
 export function longTest({ search: { testing } }: ShownState): TestingState | undefined {
-	return testing.find(({ done, to_go }) => to_go >= LONG_SECONDS * (1 - done) && to_go > 0);
+	return testing.find(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
 }
 
 /** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
@@ -100,6 +105,7 @@ export function stageWords({ stage, purpose }: TestingState): string {
 }
 
 export type Message = ReturnType<typeof readMessage>;
+/** A protocol violation by a peer. */
 export type Fault = ReturnType<typeof readFault>;
 export type LogLine = Message | Fault;
 

@@ -1,34 +1,37 @@
-// The routes of a node's or a dashboard's HTTP server: the page at /, the list of nodes at /nodes, the merged events of all nodes at /nodes/events, how
-// each prime and each test broadcast became known at /nodes/finds and /nodes/rumours, the people whose browsers are nodes at /visitors, the endpoints of
-// each node at /PORT/ENDPOINT, and the commands for a cluster below /cluster.
-// Requests are forwarded only to known nodes, and only if their endpoint is known.
+// The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node with --http runs one for itself, and a cluster runs
+// one for all its nodes. docs/HTTP.md describes the routes for users.
+//   /                              the page (page-files.ts)
+//   /ENDPOINT                      an endpoint of the node in this process, if there is one, such as /state (node-api.ts)
+//   /PORT/ENDPOINT                 the same for each node of the dashboard; the request is forwarded if that node runs in another process
+//   /nodes, /nodes/events          the list of nodes, and the events of all of them in one stream (nodes.ts)
+//   /nodes/finds, /nodes/rumours   how each prime and each test broadcast spread (history.ts)
+//   /visitors                      the people whose browsers have joined as nodes (visitors.ts)
+//   /cluster/...                   the state of a cluster, and commands for it
 import type { ServerResponse } from "node:http";
-import type { Writable } from "node:stream";
+import { reachableUrl } from "../platform/own-addresses.ts";
 import { CLUSTER_ORDERS, type ClusterControl, DELAY_MAX_MS, isNodeEndpoint, type NodeControl, type NodeView } from "./contract.ts";
-import { eventResponse, EventStream, UNBUFFERED } from "./event-stream.ts";
+import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
 import { findKey, RUMOUR } from "./finds.ts";
 import { History, type HistoryPart } from "./history.ts";
-import { NO_STORE, json, listen, type HttpRequest, type HttpResponse, type ServerOptions, text } from "./http.ts";
-import { createNodeApi, type NodeApi, refuseMethod } from "./node-api.ts";
-import { reachableUrl } from "../platform/own-addresses.ts";
-import { askNode, type NodeAddress, reasonOf, WatchedNodes } from "./nodes.ts";
+import { NO_STORE, json, listen, type HttpRequest, type HttpResponse, type HttpServer, type ServerOptions, text } from "./http.ts";
+import { NodeApi, wrongMethodResponse } from "./node-api.ts";
+import { describeError, type NodeAddress, sendRequest, WatchedNodes } from "./nodes.ts";
 import { readPageFile } from "./page-files.ts";
 import type { Host } from "./visitors.ts";
 
-const ANSWER_TIMEOUT_MS = 5_000;
-/** Readers of /nodes/events at a time. */
-const READERS_MAX = 32;
-const GATHER_MS = 500;
-/** Bytes that may wait for a reader of /nodes/events, besides what it is sent of each node when it connects: its state and its log. */
-const UNREAD_MAX = 2 * 1024 * 1024;
-const UNREAD_MAX_OF_NODE = 128 * 1024;
+const PROXY_TIMEOUT_MS = 5_000;
+const MAX_EVENT_CLIENTS = 32;
+const MIN_WRITE_INTERVAL_MS = 500;
+/** What may wait for a client of /nodes/events. The limit grows with the nodes, because a new client receives the state and log of each at once. */
+const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
+const MAX_UNREAD_BYTES_PER_NODE = 128 * 1024;
 
 interface HttpOptions extends ServerOptions {
-	/** Stores how the latest primes became known. Without it that is lost when the process ends. */
+	/** The file that stores how the latest primes spread. Without it, that is lost when the process ends. */
 	readonly findsFile?: string;
 	/** Controls the cluster that these nodes belong to. Absent if the nodes were started separately. */
 	readonly cluster?: ClusterControl;
-	/** Port of the page for visitors; null: it is off. Without this option the server says nothing of visitors. */
+	/** The port of the page for visitors, or null if that page is turned off. Without this option there is no route /visitors. */
 	readonly visitors?: number | null;
 }
 
@@ -39,84 +42,78 @@ interface NodeHttpOptions extends HttpOptions {
 	readonly peerUrls?: readonly string[];
 }
 
-/** Serves the methods of one node at /METHOD, and the page with this node and the given peers. */
+/** Starts the dashboard of a node in this process. */
 export function startNodeHttp(options: NodeHttpOptions): Promise<RunningHttp> {
 	const { view, control, peerUrls = [] } = options;
 	const peers = peerUrls.map((url) => ({ url }));
-	return start(options, (url) => [{ url, port: view.state().id, api: createNodeApi(view, control) }, ...peers]);
+	return start(options, (ownUrl) => [{ url: ownUrl, port: view.state().id, api: new NodeApi(view, control) }, ...peers]);
 }
 
+/** Starts a dashboard for nodes in other processes. */
 export function startClusterHttp(options: HttpOptions & { readonly nodes: readonly NodeAddress[] }): Promise<RunningHttp> {
 	return start(options, () => options.nodes);
 }
 
 /** Rejects with the system's error, such as EADDRINUSE. */
-async function start(options: HttpOptions, nodesAt: (url: string) => readonly NodeAddress[]): Promise<RunningHttp> {
-	const server = await listen(options, async (request) => (await site.answer(request)) ?? notFound(request));
-	// The handler above uses `site`. No request can arrive before this assignment, because there is no await in between.
-	const site = new RunningHttp(server, nodesAt(server.url), options);
-	return site;
+async function start(options: HttpOptions, listNodes: (ownUrl: string) => readonly NodeAddress[]): Promise<RunningHttp> {
+	// No request can arrive before `dashboard` is assigned, because there is no await in between.
+	const server = await listen(options, async (request) => (await dashboard.answer(request)) ?? notFound(request));
+	const dashboard = new RunningHttp(server, listNodes(server.url), options);
+	return dashboard;
 }
 
 function notFound({ method, path }: HttpRequest): HttpResponse {
-	const where = `/${path.join("/")}`;
-	return text(`not found: ${method} ${where}; a node's own methods are at /PORT/METHOD, and GET /nodes lists the nodes\n`, 404);
+	return text(`not found: ${method} /${path.join("/")}; a node's own methods are at /PORT/METHOD, and GET /nodes lists the nodes\n`, 404);
 }
 
 export class RunningHttp {
-	/** Contains the actual port. Has no slash at the end. */
 	readonly url: string;
-	/** The latest visitors. Set once their page is open. */
+	/** Lists the latest visitors. The code that opens the page for visitors sets this. */
 	visitors: () => readonly Host[] = () => [];
 	readonly nodes: WatchedNodes;
-	/** How the latest primes became known. */
 	readonly history: History;
-	readonly #server: Pick<RunningHttp, "url" | "close">;
-	/** Readers of /nodes/events. */
-	#readers = 0;
+	readonly #server: HttpServer;
 	readonly #options: HttpOptions;
-	/** The node that runs in this process, if there is one. */
-	readonly #api: NodeApi | undefined;
+	readonly #events = new EventRoute("/nodes/events", MAX_EVENT_CLIENTS);
 
-	constructor(server: Pick<RunningHttp, "url" | "close">, nodes: readonly NodeAddress[], options: HttpOptions) {
+	constructor(server: HttpServer, nodes: readonly NodeAddress[], options: HttpOptions) {
 		this.url = server.url;
 		this.nodes = new WatchedNodes(nodes);
 		this.history = new History(this.nodes, options.findsFile);
 		this.#server = server;
 		this.#options = options;
-		this.#api = nodes.find(({ api }) => api !== undefined)?.api;
 	}
 
-	get #list() {
-		return this.nodes.list.map(({ index, url, id, name }) => ({ node: index, url, id, name }));
-	}
-
-	/** Returns null if there is no such path. */
+	/** Returns null if there is no such route. */
 	async answer(request: HttpRequest): Promise<HttpResponse | null> {
-		const { method, path, headers } = request;
+		const { method, path } = request;
 		const { cluster, visitors } = this.#options;
 		const [first = "", second = ""] = path;
-		if (path.length === 1 && this.#api !== undefined && isNodeEndpoint(first)) return this.#api.answer(request, first);
-		if (first === "cluster" && cluster !== undefined) return orderCluster(cluster, request);
-		if (path.length === 2 && /^\d+$/.test(first)) return this.#forward(request, Number(first), second);
+		const localApi = this.nodes.list.find(({ api }) => api !== undefined)?.api;
+		if (path.length === 1 && localApi !== undefined && isNodeEndpoint(first))
+			return wrongMethodResponse(request, first) ?? localApi.answer(request, first);
+		if (path.length === 2 && /^\d+$/.test(first)) return this.#answerForNode(request, Number(first), second);
+		if (first === "cluster" && cluster !== undefined) return answerForCluster(request, cluster);
 		if (method !== "GET" && method !== "HEAD") return null;
 		switch (path.join("/")) {
 			case "nodes":
-				await this.nodes.learnIds();
-				return json(this.#list);
+				await this.nodes.fetchMissingIds();
+				return json(this.#listNodes());
+			case "nodes/events": {
+				const maxUnreadBytes = MAX_UNREAD_BYTES + MAX_UNREAD_BYTES_PER_NODE * this.nodes.list.length;
+				return this.#events.respond({ minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes }, (stream) => this.#sendEvents(stream));
+			}
+			case "nodes/finds":
+			case "nodes/rumours": {
+				const wantsRumours = second === "rumours";
+				const finds = this.history.all.finds.filter(({ exponent }) => (exponent === RUMOUR) === wantsRumours);
+				return json(finds, 200, NO_STORE);
+			}
 			case "visitors":
 				if (visitors === undefined) return null;
 				return json({ url: visitors && reachableUrl(visitors), visitors: this.visitors() }, 200, NO_STORE);
-			case "nodes/finds":
-			case "nodes/rumours": {
-				const finds = this.history.all.finds.filter(({ exponent }) => (exponent === RUMOUR) === (second === "rumours"));
-				return json(finds, 200, NO_STORE);
-			}
-			case "nodes/events":
-				if (this.#readers >= READERS_MAX) return text("too many readers of /nodes/events\n", 503);
-				return eventResponse((output) => this.#sendEvents(output));
 			default:
-				return readPageFile(path.join("/"), /\bgzip\b/.test(String(headers["accept-encoding"])));
+				return readPageFile(path.join("/"), /\bgzip\b/.test(String(request.headers["accept-encoding"])));
 		}
 	}
 
@@ -125,65 +122,41 @@ export class RunningHttp {
 		await Promise.all([this.history.close(), this.#server.close()]);
 	}
 
-	async #forward(request: HttpRequest, id: number, name: string): Promise<HttpResponse> {
-		const { method, query, headers } = request;
-		if (!isNodeEndpoint(name)) return json({ error: `no such method: ${name}` }, 404);
-		// Every website can send GET requests, and a node of another program may accept them for commands.
-		const refused = refuseMethod(request, name);
-		if (refused !== null) return refused;
+	#listNodes() {
+		return this.nodes.list.map(({ index, url, id, name }) => ({ node: index, url, id, name }));
+	}
+
+	/** Answers /PORT/ENDPOINT. Only known endpoints are forwarded, and only to known nodes. */
+	async #answerForNode(request: HttpRequest, id: number, endpoint: string): Promise<HttpResponse> {
+		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
+		// Checked before forwarding: any website can send GET requests, and a user's own node might accept a command by GET.
+		const wrongMethod = wrongMethodResponse(request, endpoint);
+		if (wrongMethod !== null) return wrongMethod;
 		const node = await this.nodes.find(id);
 		if (node === undefined) return json({ error: `no such node here: ${id}` }, 404);
-		if (node.api !== undefined) {
-			const response = await node.api.answer(request, name);
-			if (name === "rumour") void this.history.update(node);
-			return response;
-		}
-		const unbuffered = name === "events" ? UNBUFFERED : {};
-		const late = new AbortController();
-		const timer = setTimeout(() => late.abort(), ANSWER_TIMEOUT_MS);
-		try {
-			const passed = headers["last-event-id"] === undefined ? {} : { "last-event-id": String(headers["last-event-id"]) };
-			const answer = await askNode(`${node.url}/${name}${query}`, { method, headers: passed, signal: late.signal });
-			if (name === "rumour" && answer.statusCode === 200) void this.history.update(node);
-			const body = (response: ServerResponse): void => {
-				if (response.destroyed) return void answer.destroy();
-				// If the node ends during its answer, the answer to the client ends as well. If the client disconnects, so does the request to the node.
-				answer.on("error", () => response.end()).pipe(response);
-				response.on("close", () => answer.destroy());
-			};
-			const type = answer.headers["content-type"] ?? "text/plain";
-			return { status: answer.statusCode ?? 502, headers: { "content-type": type, ...NO_STORE, ...unbuffered }, body };
-		} catch (error) {
-			const reason = late.signal.aborted ? `no answer in ${ANSWER_TIMEOUT_MS / 1_000} s` : reasonOf(error);
-			return json({ error: `node ${id} does not answer: ${reason}` }, 502, unbuffered);
-		} finally {
-			clearTimeout(timer);
-		}
+		const response = await (node.api?.answer(request, endpoint) ?? proxy(request, id, node.url, endpoint));
+		// A user has started a test broadcast, and is waiting to see it.
+		if (endpoint === "rumour" && response.status === 200) void this.history.update(node);
+		return response;
 	}
 
 	/**
-	 * Sends the events of all nodes in one stream, because a browser opens only six connections to a host:
-	 * - 'nodes': the list [{node, url, id, name}], at the start and when a node is added;
-	 * - 'cluster': the state of the cluster, if there is one, at the start and with each change;
-	 * - 'find', 'rumour': how a prime or a test broadcast became known, for each record at the start and then for each change;
-	 * - 'pace': new samples of the nodes' speed;
-	 * - 'reach', 'state', 'message': the events of each node (see MergedEvent), as {node, ...} with the node's position in the list.
+	 * Sends everything that the page needs in one stream, because a browser opens only six connections to a host. Each kind of event is sent at the
+	 * start, and again when something changes. Returns the function that stops sending.
+	 * - nodes: the same list as GET /nodes
+	 * - cluster: the state of the cluster, if there is one
+	 * - find, rumour: how one prime or one test broadcast spread
+	 * - pace: samples of the nodes' speed
+	 * - reach, state, message: the events of one node (see MergedEvent), with its index in the list as `node`
 	 */
-	#sendEvents(output: Writable): void {
+	#sendEvents(stream: EventStream): () => void {
 		const { cluster } = this.#options;
-		const onClose = (): void => {
-			this.#readers--;
-			subscriptions.forEach((unsubscribe) => unsubscribe?.());
-		};
-		this.#readers++;
-		const unreadMax = UNREAD_MAX + UNREAD_MAX_OF_NODE * this.nodes.list.length;
-		const stream = new EventStream(output, { gatherMs: GATHER_MS, unreadMax, onClose });
-		const sendNodes = (): void => stream.send("nodes", this.#list, { replaces: "nodes" });
+		const sendNodes = (): void => stream.send("nodes", this.#listNodes(), { replaces: "nodes" });
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
 			for (const find of finds) {
-				const isUrgent = find.exponent === RUMOUR;
-				stream.send(isUrgent ? "rumour" : "find", find, { replaces: `find ${findKey(find)}`, isUrgent });
+				const isRumour = find.exponent === RUMOUR;
+				stream.send(isRumour ? "rumour" : "find", find, { replaces: `find ${findKey(find)}`, isUrgent: isRumour });
 			}
 			if (pace.length > 0) stream.send("pace", pace);
 		};
@@ -198,31 +171,57 @@ export class RunningHttp {
 				stream.send(event, { node: node.index, ...value }, event === "message" ? {} : { replaces: `${event} ${node.index}` });
 			}),
 		];
+		return () => subscriptions.forEach((unsubscribe) => unsubscribe?.());
 	}
 }
 
-type ClusterOrder = keyof typeof CLUSTER_ORDERS;
+/** Forwards a request to a node in another process, and streams its answer back. The timeout ends with the headers, since /events never ends. */
+async function proxy({ method, query, headers }: HttpRequest, id: number, url: string, endpoint: string): Promise<HttpResponse> {
+	const unbuffered = endpoint === "events" ? UNBUFFERED : {};
+	const timeout = new AbortController();
+	const timer = setTimeout(() => timeout.abort(), PROXY_TIMEOUT_MS);
+	try {
+		const resume = headers["last-event-id"] === undefined ? {} : { "last-event-id": String(headers["last-event-id"]) };
+		const answer = await sendRequest(`${url}/${endpoint}${query}`, { method, headers: resume, signal: timeout.signal });
+		const body = (response: ServerResponse): void => {
+			if (response.destroyed) return void answer.destroy();
+			// If either the node or the client disconnects, the connection to the other one is ended too.
+			answer.on("error", () => response.end()).pipe(response);
+			response.on("close", () => answer.destroy());
+		};
+		const type = answer.headers["content-type"] ?? "text/plain";
+		return { status: answer.statusCode ?? 502, headers: { "content-type": type, ...NO_STORE, ...unbuffered }, body };
+	} catch (error) {
+		const reason = timeout.signal.aborted ? `no answer in ${PROXY_TIMEOUT_MS / 1_000} s` : describeError(error);
+		return json({ error: `node ${id} does not answer: ${reason}` }, 502, unbuffered);
+	} finally {
+		clearTimeout(timer);
+	}
+}
 
-/** The reasons for which a command had no effect. */
-const REFUSALS: Readonly<Partial<Record<ClusterOrder, (one: number, other: number) => string>>> = {
+type ClusterCommand = keyof typeof CLUSTER_ORDERS;
+
+/** The error message for each command that can have no effect. */
+const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) => string>>> = {
 	kill: (node) => `node ${node} of this cluster does not run`,
 	start: (node) => `this cluster has no node ${node} that waits to be started`,
 	add: () => "there is no room for another node",
-	cut: (one, other) => `there is nothing to cut between ${one} and ${other}`,
-	mend: (one, other) => `nothing is cut between ${one} and ${other}`,
+	cut: (a, b) => `there is nothing to cut between ${a} and ${b}`,
+	mend: (a, b) => `nothing is cut between ${a} and ${b}`,
 };
 
-function orderCluster(control: ClusterControl, { method, path: [, name, ...given] }: HttpRequest): HttpResponse {
-	const currentState = (): HttpResponse => json(control.state(), 200, NO_STORE);
-	if (name === undefined && method !== "POST") return currentState();
-	const order = (Object.keys(CLUSTER_ORDERS) as ClusterOrder[]).find((one) => one === name);
-	const isValid =
-		order !== undefined && given.length === CLUSTER_ORDERS[order].length && given.every((number) => /^\d{1,16}$/.test(number));
-	if (method !== "POST" || !isValid) {
-		const orders = Object.entries(CLUSTER_ORDERS).map(([one, numbers]) => `/${[one, ...numbers].join("/")}`);
-		return json({ error: `a cluster takes these by POST: ${orders.join(", ")}` }, 404);
+/** Answers GET /cluster, and commands such as POST /cluster/cut/5001/5002. */
+function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl): HttpResponse {
+	const [, name, ...args] = path;
+	if (name === undefined && method !== "POST") return json(cluster.state(), 200, NO_STORE);
+	const command = (Object.keys(CLUSTER_ORDERS) as ClusterCommand[]).find((known) => known === name);
+	const areNumbers = args.every((arg) => /^\d{1,16}$/.test(arg));
+	if (method !== "POST" || command === undefined || args.length !== CLUSTER_ORDERS[command].length || !areNumbers) {
+		const usage = Object.entries(CLUSTER_ORDERS).map(([known, parameters]) => `/${[known, ...parameters].join("/")}`);
+		return json({ error: `a cluster takes these by POST: ${usage.join(", ")}` }, 404);
 	}
-	const [one = 0, other = 0] = given.map(Number);
-	if (order === "delay" && one > DELAY_MAX_MS) return json({ error: `a message may be delayed by at most ${DELAY_MAX_MS} ms` }, 400);
-	return control[order](one, other) === false ? json({ error: REFUSALS[order]?.(one, other) }, 409) : currentState();
+	const [a = 0, b = 0] = args.map(Number);
+	if (command === "delay" && a > DELAY_MAX_MS) return json({ error: `a message may be delayed by at most ${DELAY_MAX_MS} ms` }, 400);
+	if (cluster[command](a, b) === false) return json({ error: NO_EFFECT[command]?.(a, b) }, 409);
+	return json(cluster.state(), 200, NO_STORE);
 }

@@ -1,5 +1,8 @@
-// The page for visitors, on a port of its own: a browser that opens it becomes a node of the network. It offers nothing else: no control over other
-// nodes, no logs. /network names the nodes that a visitor can connect to and the other visitors, and /connect/ID is a WebSocket to a node.
+// The server of the page for visitors (--visitors): a browser that opens this page becomes a node of the network. The server is open to other machines,
+// so it has a port of its own and offers neither logs nor control over nodes. Its routes, apart from the files of the page:
+//   /network      the nodes that a visitor can connect to, the other visitors, and the settings of the search
+//   /connect/ID   a WebSocket to the node with this id
+//   /class        the WebSocket of a student, if this is a class: there each visitor writes the function with which their node answers messages
 import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
@@ -7,16 +10,16 @@ import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { visitorName } from "../common/visitor-name.ts";
-import { NO_STORE, json, listen, text } from "./http.ts";
+import { NO_STORE, json, listen, refuseUpgrade, text } from "./http.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
 
 /** Files of the built page that visitors get. */
-const FILES = /^(join\.html|favicon\.svg|micropython\.js|assets\/[\w.-]+)$/;
-/** The WebAssembly kernel for the browser's tests, the variant that runs on every processor. This relative path is right both from src/http and from dist/cli. */
+const PUBLIC_FILES = /^(join\.html|favicon\.svg|micropython\.js|assets\/[\w.-]+)$/;
+/** The squaring code for primality tests in the browser, in the variant for all processors. The path works from both src/http and dist/cli. */
 const KERNEL = new URL("../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";
 const POLICY = contentPolicy({ script: WEBASSEMBLY, img: "'self' data:" });
-/** A class runs the functions of its students, whose code the page loads from blobs. It reaches nothing but this server, and nobody else's browser. */
+/** In a class the page loads the student's own code from a blob. That code can still connect to this server only. */
 const CLASS_POLICY = contentPolicy({
 	script: `${WEBASSEMBLY} blob:`,
 	img: "'self' data:",
@@ -24,6 +27,7 @@ const CLASS_POLICY = contentPolicy({
 	worker: "'self' blob:",
 });
 
+/** A node or a visitor. */
 export interface Host {
 	readonly id: number;
 	readonly name: string;
@@ -33,7 +37,7 @@ export interface Host {
 export interface NetworkInfo {
 	/** The nodes that it can connect to. */
 	readonly nodes: readonly Host[];
-	/** The latest visitors, as they call themselves. */
+	/** The latest visitors, with the names that they chose. */
 	readonly visitors: readonly Host[];
 	/** The search range: the values of --from and --to. */
 	readonly from: number;
@@ -42,30 +46,32 @@ export interface NetworkInfo {
 	readonly ttl: number;
 	/** The value of --double-check. */
 	readonly double_check: number;
-	/** Visitors write the function by which their node answers, and connect to /class instead of /connect/ID. */
+	/** If true, the visitor connects to /class instead of /connect/ID. */
 	readonly is_class: boolean;
 }
 
 interface VisitorsOptions {
 	readonly port: number;
 	readonly network: () => Omit<NetworkInfo, "visitors" | "is_class">;
-	/** Connects a browser with this node. */
+	/** Connects a browser's WebSocket to the node with this id. */
 	readonly connect: (id: number, request: IncomingMessage, socket: Duplex, head: Buffer) => void;
-	/** Takes the WebSocket of a student, in a class. */
+	/** Accepts the WebSocket of a student. Present only in a class. */
 	readonly attend?: ((request: IncomingMessage, socket: Duplex, head: Buffer) => void) | undefined;
 }
 
 /** Visitors whose names are remembered, so that their finds can be credited after they left. */
-const VISITORS_MAX = 200;
+const MAX_VISITORS = 200;
 
 /** Rejects with the system's error, such as EADDRINUSE. */
-export async function startVisitors({ port, network, connect: join, attend }: VisitorsOptions) {
+export async function startVisitors(options: VisitorsOptions) {
+	const { port, network, attend } = options;
+	/** Names by id, oldest first. */
 	const visitors = new Map<number, string>();
 	const remember = (id: number, name: string | undefined): void => {
 		if (!Number.isSafeInteger(id) || id <= 0 || name === undefined) return;
 		visitors.delete(id);
 		visitors.set(id, name);
-		dropOldest(visitors, VISITORS_MAX);
+		dropOldest(visitors, MAX_VISITORS);
 	};
 	const list = (): Host[] => [...visitors].map(([id, name]) => ({ id, name }));
 	const server = await listen(
@@ -75,12 +81,10 @@ export async function startVisitors({ port, network, connect: join, attend }: Vi
 			allowedHosts: [hostname(), `${hostname()}.local`],
 			upgrade: ({ path: [first, id], query }, request, socket, head) => {
 				if (first === "class" && attend !== undefined) return attend(request, socket, head);
-				const node = network().nodes.find((one) => first === "connect" && String(one.id) === id);
-				if (node === undefined) socket.end("HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
-				else {
-					remember(Number(new URLSearchParams(query).get("id")), visitorName(query));
-					join(node.id, request, socket, head);
-				}
+				const node = network().nodes.find((candidate) => String(candidate.id) === id);
+				if (first !== "connect" || node === undefined) return refuseUpgrade(socket, "404 Not Found");
+				remember(Number(new URLSearchParams(query).get("id")), visitorName(query));
+				options.connect(node.id, request, socket, head);
 			},
 		},
 		async ({ path, headers }) => {
@@ -89,16 +93,15 @@ export async function startVisitors({ port, network, connect: join, attend }: Vi
 				return json({ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo, 200, NO_STORE);
 			if (file === "kernel.wasm") return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
 			const name = file === "" ? "join.html" : file;
-			const isGzipped = /\bgzip\b/.test(String(headers["accept-encoding"]));
-			const found = FILES.test(name) ? await readPageFile(name, isGzipped) : null;
-			if (found === null) return text(`not found: /${file}\n`, 404);
-			return { ...found, headers: { ...found.headers, "content-security-policy": attend === undefined ? POLICY : CLASS_POLICY } };
+			const response = PUBLIC_FILES.test(name) ? await readPageFile(name, /\bgzip\b/.test(String(headers["accept-encoding"]))) : null;
+			if (response === null) return text(`not found: /${file}\n`, 404);
+			return { ...response, headers: { ...response.headers, "content-security-policy": attend === undefined ? POLICY : CLASS_POLICY } };
 		},
 	);
 	return { ...server, list };
 }
 
-/** Forwards a WebSocket request to the HTTP server of a node, with the browser's address in x-forwarded-for. */
+/** Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address in x-forwarded-for. */
 export function forwardUpgrade(url: string, request: IncomingMessage, socket: Duplex, head: Buffer): void {
 	const node = new URL(url);
 	const forwarded = connect(Number(node.port), node.hostname, () => {
@@ -110,9 +113,6 @@ export function forwardUpgrade(url: string, request: IncomingMessage, socket: Du
 		forwarded.write(head);
 		forwarded.pipe(socket).pipe(forwarded);
 	});
-	for (const [one, other] of [
-		[forwarded, socket],
-		[socket, forwarded],
-	] as const)
-		one.on("error", () => other.destroy()).on("close", () => other.destroy());
+	forwarded.on("error", () => socket.destroy()).on("close", () => socket.destroy());
+	socket.on("error", () => forwarded.destroy()).on("close", () => forwarded.destroy());
 }

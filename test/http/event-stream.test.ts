@@ -5,8 +5,8 @@ import { EventStream } from "../../src/http/event-stream.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-function streamTo(output: PassThrough, options: { gatherMs?: number; onClose?: () => void } = {}): EventStream {
-	return new EventStream(output, { gatherMs: 0, unreadMax: 2 * MEBIBYTE, onClose: () => {}, ...options });
+function streamTo(output: PassThrough, minWriteIntervalMs = 0): EventStream {
+	return new EventStream(output, { minWriteIntervalMs, maxUnreadBytes: 2 * MEBIBYTE });
 }
 
 async function read(reader: PassThrough): Promise<string> {
@@ -17,7 +17,8 @@ async function read(reader: PassThrough): Promise<string> {
 test("a reader that does not read is disconnected when more than 2 MiB wait for it", async () => {
 	const onClose = vi.fn<() => void>();
 	const reader = new PassThrough({ highWaterMark: 1 });
-	const stream = streamTo(reader, { onClose });
+	reader.on("close", onClose);
+	const stream = streamTo(reader);
 	const send = async (): Promise<void> => {
 		stream.send("message", "x".repeat(MEBIBYTE));
 		await new Promise((resolve) => setTimeout(resolve, 20));
@@ -32,7 +33,7 @@ test("a reader that does not read is disconnected when more than 2 MiB wait for 
 
 test("events are collected between writes; of those that replace each other only the latest is sent", async () => {
 	const reader = new PassThrough();
-	const stream = streamTo(reader, { gatherMs: 300 });
+	const stream = streamTo(reader, 300);
 	expect(await read(reader)).toBe("retry: 1000\n\n");
 	stream.send("state", 1, { replaces: "state" });
 	expect(await read(reader)).toBe("event: state\ndata: 1\n\n");
@@ -45,7 +46,7 @@ test("events are collected between writes; of those that replace each other only
 
 test("an urgent event is written at once, after those that waited", async () => {
 	const reader = new PassThrough();
-	const stream = streamTo(reader, { gatherMs: 1e9 });
+	const stream = streamTo(reader, 1e9);
 	expect(await read(reader)).toBe("retry: 1000\n\n");
 	stream.send("message", 1);
 	expect(await read(reader)).toBe("event: message\ndata: 1\n\n");

@@ -148,7 +148,7 @@ describe("the merged record of a prime", () => {
 
 	test.each([null, 5, "x", [], {}, { exponent: 3 }, { exponent: "3", finder: 1, found: 1 }])("cannot be read from %j", (raw) => {
 		expect(readFind(raw)).toBeNull();
-		expect(readSeenFind(raw).flatMap(({ messages }) => messages)).toEqual([]);
+		expect(readSeenFind(raw)?.messages ?? []).toEqual([]);
 	});
 });
 

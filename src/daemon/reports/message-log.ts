@@ -103,7 +103,7 @@ export class MessageLog {
 	}
 
 	finds(after: number): SeenFinds {
-		const changed = this.#spread.seenBy(SELF, after);
+		const changed = this.#spread.reportsOf(SELF, after);
 		return {
 			revision: this.#spread.revision,
 			finds: changed.filter(({ exponent }) => exponent !== RUMOUR),
