@@ -1,102 +1,87 @@
-// Decides which connections may become links: refuses banned hosts and those that connect too often, and limits how many connections may wait without a
-// valid message. Which links are closed when there are too many is decided in connection-slots.ts. Pure: time and randomness are arguments, hosts have the
-// form of parseHost(), and memory is bounded.
+// The first two checks of an inbound connection, before it gets a slot (connection-slots.ts). ConnectionGate refuses banned hosts and those that connect too
+// often. PendingConnections limits how many connections may be open without having sent anything valid.
+// Hosts are counted by "source" (an IPv4 address or an IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses does not evade a limit.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
-import { SOURCES_REMEMBERED, type TransportLimits } from "./limits.ts";
+import { MAX_RATE_LIMITED_SOURCES, type TransportLimits } from "./limits.ts";
 
-type ConnectionGateOptions = Pick<TransportLimits, "inboundPerSecond" | "bannedHostsLimit" | "loopbackExempt">;
-
-/** Refuses banned hosts, and hosts that connect too often. A source is an IPv4 address or an IPv6 /64. */
 export class ConnectionGate {
-	readonly #options: ConnectionGateOptions;
-	/** The end of the ban of each source, the oldest ban first. */
+	readonly #limits: TransportLimits;
+	/** When the ban of each source ends, the oldest ban first. */
 	readonly #bans = new Map<string, number>();
-	/** The rate limit of each source, the longest unused first. */
+	/** The rate limit of each source, the least recently used first. */
 	readonly #buckets = new Map<string, TokenBucket>();
 
-	constructor(options: ConnectionGateOptions) {
-		this.#options = options;
+	constructor(limits: TransportLimits) {
+		this.#limits = limits;
 	}
 
-	/** Why a new connection is refused, or undefined. Counts it against the rate of its source. */
-	refuses(host: string, nowMs: number): string | undefined {
-		if (this.isExempt(host)) return undefined;
+	/** Counts a new connection against the rate limit of its source. Returns why it is refused, or undefined if it is not. */
+	check(host: string, nowMs: number): string | undefined {
+		if (isExempt(host, this.#limits)) return undefined;
 		const source = sourceOf(host);
-		const bannedUntilMs = this.#bans.get(source);
-		if (bannedUntilMs !== undefined) {
-			if (nowMs < bannedUntilMs) return "banned";
-			this.#bans.delete(source);
-		}
-		return this.#spend(source, nowMs) ? undefined : "too many connections a second";
-	}
+		if (nowMs < (this.#bans.get(source) ?? 0)) return "banned";
+		this.#bans.delete(source);
 
-	isExempt(host: string): boolean {
-		return this.#options.loopbackExempt && isLoopback(host);
+		const { inboundPerSecond } = this.#limits;
+		const bucket = this.#buckets.get(source) ?? new TokenBucket(nowMs, { burst: inboundPerSecond, eachSecond: inboundPerSecond });
+		this.#buckets.delete(source);
+		this.#buckets.set(source, bucket);
+		dropOldest(this.#buckets, MAX_RATE_LIMITED_SOURCES);
+		return bucket.take(nowMs) ? undefined : "too many connections a second";
 	}
 
 	ban(host: string, untilMs: number): void {
-		if (this.isExempt(host)) return;
+		if (isExempt(host, this.#limits)) return;
 		const source = sourceOf(host);
 		this.#bans.delete(source);
 		this.#bans.set(source, untilMs);
-		dropOldest(this.#bans, this.#options.bannedHostsLimit);
-	}
-
-	/** The limit of one second may be used at once. */
-	#spend(source: string, nowMs: number): boolean {
-		const each = this.#options.inboundPerSecond;
-		const bucket = this.#buckets.get(source) ?? new TokenBucket(nowMs, { burst: each, eachSecond: each });
-		this.#buckets.delete(source);
-		this.#buckets.set(source, bucket);
-		dropOldest(this.#buckets, SOURCES_REMEMBERED);
-		return bucket.take(nowMs);
+		dropOldest(this.#bans, this.#limits.bannedHostsLimit);
 	}
 }
 
+/** Whether bans and per-host limits do not apply to this host. */
+export function isExempt(host: string, limits: TransportLimits): boolean {
+	return limits.loopbackExempt && isLoopback(host);
+}
+
 /**
- * Connections on which nothing valid was received yet. If there are too many, the oldest one is closed, of the network with the most such connections and
- * there of the source with the most. So a single connection keeps its time to send a message while a crowd connects.
+ * Connections that have not sent anything valid yet. When there are too many, it evicts the oldest connection of the busiest source in the busiest network.
+ * So a flood of connections displaces its own members, and a lone peer still has time to send its first message.
  */
 export class PendingConnections<Item> {
 	readonly #limit: number;
 	readonly #random: () => number;
 	/** The host of each connection, the oldest first. */
-	readonly #waiting = new Map<Item, string>();
+	readonly hosts = new Map<Item, string>();
 
 	constructor(limit: number, random: () => number) {
 		this.#limit = limit;
 		this.#random = random;
 	}
 
-	get size(): number {
-		return this.#waiting.size;
-	}
-
-	/** Adds a connection. Returns the one that must be closed for it, which may be itself, and removes it. */
+	/** Adds a connection. If that exceeds the limit, removes and returns the connection that the caller must close, which may be the new one. */
 	enter(item: Item, host: string): Item | undefined {
-		this.#waiting.set(item, host);
-		if (this.size <= this.#limit) return undefined;
-		const ofNetwork = largest(Map.groupBy(this.#waiting, ([, at]) => networkOf(at))).flat();
-		// Among equals the choice is random, so that nobody wins by being fast.
-		const sources = largest(Map.groupBy(ofNetwork, ([, at]) => sourceOf(at)));
-		const [longest] = sources[Math.floor(this.#random() * sources.length)]!;
-		this.leave(longest![0]);
-		return longest![0];
+		this.hosts.set(item, host);
+		if (this.hosts.size <= this.#limit) return undefined;
+		const inBusiestNetworks = largestGroups([...this.hosts.keys()], (other) => networkOf(this.hosts.get(other)!)).flat();
+		const busiestSources = largestGroups(inBusiestNetworks, (other) => sourceOf(this.hosts.get(other)!));
+		// Ties are broken at random, so that nobody gains by connecting first.
+		const oldest = busiestSources[Math.floor(this.#random() * busiestSources.length)]![0]!;
+		this.leave(oldest);
+		return oldest;
 	}
 
-	/** The connection has sent something valid, or is closed. */
+	/** Call this when the connection has sent something valid, or has closed. */
 	leave(item: Item): void {
-		this.#waiting.delete(item);
-	}
-
-	[Symbol.iterator](): IterableIterator<Item> {
-		return this.#waiting.keys();
+		this.hosts.delete(item);
 	}
 }
 
-function largest<Member>(groups: ReadonlyMap<string, Member[]>): Member[][] {
-	const most = Math.max(...[...groups.values()].map(({ length }) => length));
-	return [...groups.values()].filter(({ length }) => length === most);
+/** Groups the items by key, and returns the groups that are tied for the most members. */
+function largestGroups<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[][] {
+	const groups = [...Map.groupBy(items, keyOf).values()];
+	const maxLength = Math.max(...groups.map(({ length }) => length));
+	return groups.filter(({ length }) => length === maxLength);
 }

@@ -1,41 +1,39 @@
-// The two ends of a connection prove to each other that they have the key of the same private network, before a line is read.
+// The handshake of a private network: before any line is read, both ends of a connection prove that they have the network key, a shared secret.
 // Over TCP this is TLS 1.3 with the network key as pre-shared key (RFC 8446) and an ephemeral key exchange, so that a key that leaks later does not decrypt
-// earlier traffic. Connections over the DHT are already encrypted: there both ends send a proof that is bound to the connection.
+// earlier traffic. Connections over the DHT are already encrypted, so there each end only sends an HMAC as its proof.
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import type { NetworkKey } from "./network-key.ts";
 
-/** The cipher suite for TLS 1.3 with a pre-shared key. Without a suite named PSK, OpenSSL does not accept pre-shared keys at all. */
-const TLS: SecureContextOptions = {
+/** The first cipher suite is the one that is used. The second is listed because OpenSSL ignores pre-shared keys unless a PSK suite is enabled. */
+const TLS_OPTIONS: SecureContextOptions = {
 	minVersion: "TLSv1.3",
 	maxVersion: "TLSv1.3",
 	ciphers: "TLS_AES_128_GCM_SHA256:PSK-AES128-GCM-SHA256",
 };
 /** Created once, at the first handshake: it costs more than the rest of a handshake, and most nodes have no network key. */
 let context: SecureContext | undefined;
-const IDENTITY = "gimps-node";
-const BINDING_BYTES = 32;
+/** A proof over the DHT is HANDSHAKE_BYTE followed by an HMAC-SHA256. */
 const PROOF_BYTES = 33;
 /** Time for two round trips to anywhere and a lost packet. */
 const PROOF_TIMEOUT_MS = 5_000;
 /** The first byte of a TLS handshake. No line of JSON begins with it. */
 export const HANDSHAKE_BYTE = 0x16;
 
-/** Whether this end opened the connection. */
+/** "dialled" if this end opened the connection, "accepted" if the other end did. */
 export type Direction = "dialled" | "accepted";
 
-/** Sent to a node that connects without the network key, before the connection ends. Empty lines, which other programs ignore. */
+/** What a node with a network key sends to a peer without one before it disconnects. Other programs ignore these empty lines. */
 export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
-/** The answer of a node without a network key to a handshake. It is longer than the header of a TLS record, and not a valid one. */
+/** What a node without a network key replies to a handshake. It is longer than a TLS record header and invalid as one, so TLS fails at once. */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 
 const OTHER_KEY = "another network key";
 const PEER_HAS_NO_KEY = "no network key there";
-/** The connection ended during the handshake. That says nothing about keys: the other node may have stopped. */
+/** The connection ended during the handshake. This is no evidence of a wrong key: the other node may have stopped. */
 const HUNG_UP = "hung up in the handshake";
-/** The other end began a handshake, but this node has no network key. */
 export const ONLY_PEER_HAS_KEY = "the peer has a network key, this node has none";
 /** Reasons that mean that the two nodes do not belong to the same network. */
 export const KEY_REASONS: ReadonlySet<string> = new Set([OTHER_KEY, PEER_HAS_NO_KEY, ONLY_PEER_HAS_KEY]);
@@ -55,27 +53,28 @@ const REASONS: Readonly<Record<string, string>> = {
 	ECONNRESET: HUNG_UP,
 };
 
-/**
- * Secures a connected TCP socket. Resolves with the TLS socket, which has a listener for errors. Rejects if the other end does not have the key; then the
- * connection ends.
- */
+/** Runs the TLS handshake on a connected socket. If it fails, closes the socket and rejects with the reason. */
 export function secure(socket: Socket, direction: Direction, key: NetworkKey): Promise<TLSSocket> {
 	const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
-	context ??= createSecureContext(TLS);
+	context ??= createSecureContext(TLS_OPTIONS);
 	// Node accepts these options, although its types do not contain them.
-	const ofListener = { isServer: true, secureContext: context, pskCallback: () => key };
-	const ofDialler = { secureContext: context, checkServerIdentity: () => undefined, pskCallback: () => ({ psk: key, identity: IDENTITY }) };
-	const secured = direction === "dialled" ? connect({ socket, ...ofDialler }) : new TLSSocket(socket, ofListener);
+	const serverOptions = { isServer: true, secureContext: context, pskCallback: () => key };
+	const clientOptions = {
+		secureContext: context,
+		checkServerIdentity: () => undefined,
+		pskCallback: () => ({ psk: key, identity: "gimps-node" }),
+	};
+	const secured = direction === "dialled" ? connect({ socket, ...clientOptions }) : new TLSSocket(socket, serverOptions);
 	let isSecured = false;
 	secured.on(direction === "dialled" ? "secureConnect" : "secure", () => {
 		isSecured = true;
 		resolve(secured);
 	});
-	// This also applies after the handshake: Node leaves the TCP socket below a failed TLS socket open, and then neither is ever closed.
+	// This listener stays after the handshake, because Node does not close the TCP socket under a TLS socket that has failed.
 	secured.on("error", (error) => {
 		const reason = reasonOf(error);
 		reject(new Error(reason));
-		// A node without a key sends plain text. It is told why it is refused.
+		// A peer without a key has sent plain text. Let it know why it is refused.
 		if (direction === "accepted" && reason === PEER_HAS_NO_KEY && !isSecured) socket.end(KEY_REQUIRED_BYTES, () => socket.destroy());
 		else socket.destroy();
 	});
@@ -88,15 +87,15 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 	return REASONS[code ?? ""] ?? code ?? message;
 }
 
-/** A secret that only the two ends of a TLS connection can derive (RFC 5705): 32 bytes in base64url. */
+/** Returns the channel binding of a TLS connection: a secret that only its two ends can derive (RFC 5705). Undefined for plain TCP. */
 export function bindingOf(socket: Socket): string | undefined {
 	if (!(socket instanceof TLSSocket)) return undefined;
-	return socket.exportKeyingMaterial(BINDING_BYTES, "EXPORTER-gimps-node-link", Buffer.alloc(0)).toString("base64url");
+	return socket.exportKeyingMaterial(32, "EXPORTER-gimps-node-link", Buffer.alloc(0)).toString("base64url");
 }
 
 /**
- * Checks the network key over a connection of the DHT. Resolves with the reason for a refusal, or undefined. Reads nothing after the proof.
- * The proof is an HMAC over a secret of this connection and the side that sends it, so that nobody can replay it on another connection or send it back.
+ * Exchanges proofs of the network key over a DHT connection, and resolves with the reason for refusing the peer, or undefined. The HMAC covers the channel
+ * binding and the sender's side, so that a proof can be neither replayed on another connection nor reflected back to its sender.
  */
 export async function checkNetworkKey(stream: Duplex, key: NetworkKey, direction: Direction, binding: string): Promise<string | undefined> {
 	const proofOf = (side: Direction): Buffer => {
@@ -104,27 +103,27 @@ export async function checkNetworkKey(stream: Duplex, key: NetworkKey, direction
 		return Buffer.from([HANDSHAKE_BYTE, ...mac]);
 	};
 	stream.write(proofOf(direction));
-	const proof = await firstBytes(stream);
+	const proof = await readProof(stream);
 	if (proof === undefined) return "timeout";
 	if (proof.length === 0) return HUNG_UP;
 	if (proof.length < PROOF_BYTES || proof[0] !== HANDSHAKE_BYTE) return PEER_HAS_NO_KEY;
 	return timingSafeEqual(proof, proofOf(direction === "dialled" ? "accepted" : "dialled")) ? undefined : OTHER_KEY;
 }
 
-/** The first bytes of the stream: fewer if it ended early, undefined after a timeout. */
-function firstBytes(stream: Duplex): Promise<Buffer | undefined> {
+/** Resolves with the first PROOF_BYTES of the stream, with fewer if it ends early, or with undefined after a timeout. */
+function readProof(stream: Duplex): Promise<Buffer | undefined> {
 	return new Promise((resolve) => {
 		const read = (): void => {
 			const bytes: Buffer | null = stream.read(PROOF_BYTES);
-			if (bytes !== null) settle(bytes);
+			if (bytes !== null) finish(bytes);
 		};
-		const ended = (): void => settle(Buffer.alloc(0));
-		const timer = setTimeout(() => settle(undefined), PROOF_TIMEOUT_MS);
-		const settle = (bytes: Buffer | undefined): void => {
+		const onClose = (): void => finish(Buffer.alloc(0));
+		const timer = setTimeout(() => finish(undefined), PROOF_TIMEOUT_MS);
+		const finish = (bytes: Buffer | undefined): void => {
 			clearTimeout(timer);
-			stream.off("readable", read).off("close", ended);
+			stream.off("readable", read).off("close", onClose);
 			resolve(bytes);
 		};
-		stream.on("readable", read).on("close", ended);
+		stream.on("readable", read).on("close", onClose);
 	});
 }

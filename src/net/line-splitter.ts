@@ -1,6 +1,6 @@
-// Splits a stream of bytes into lines, in linear time for any size of chunks. Holds at most one chunk and one unfinished line.
+// Splits a stream of bytes into lines, in linear time whatever the size of the chunks. The caller feed()s a chunk, then calls take() once for each line,
+// so it can pause between any two lines. At most one chunk and one unfinished line are held in memory.
 // A line ends with "\n". One "\r" before it is removed but counts towards the limit. Empty lines are ignored, and invalid UTF-8 is an error.
-// Each take() delivers one line, so that the caller decides when to pause.
 import { isAscii, isUtf8 } from "node:buffer";
 
 /** Errors in the bytes themselves. After "line-too-long" nothing more is delivered. */
@@ -14,22 +14,22 @@ export interface LineSplitterSink {
 
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /** The initial size of the buffer for an unfinished line. Most lines fit. */
-const FIRST_BUFFER_BYTES = 256;
+const MIN_BUFFER_BYTES = 256;
 /** A larger buffer is released after the line that needed it. */
-const KEPT_BUFFER_BYTES = 1024;
+const MAX_RETAINED_BUFFER_BYTES = 1024;
 
 export class LineSplitter {
-	#chunk: Buffer = NOTHING;
+	#chunk: Buffer = EMPTY;
 	#position = 0;
-	/** The whole chunk as a string if it is plain ASCII, as most are. Its lines are then substrings, without a copy or a check of their own. */
+	/** The whole chunk as a string if it is plain ASCII, as most are. Its lines are then substrings, which need no copy and no UTF-8 check. */
 	#text: string | undefined;
-	/** The unfinished line at the end of earlier chunks. A copy, so that a few bytes do not keep a whole chunk in memory. */
-	#unfinished: Buffer = NOTHING;
-	#held = 0;
-	#broken = false;
+	/** The start of a line from earlier chunks, in the first #unfinishedBytes of this buffer. It is a copy, so that those chunks can be freed. */
+	#unfinished: Buffer = EMPTY;
+	#unfinishedBytes = 0;
+	#isClosed = false;
 	/** The longest line. A new value applies from the next take() on. */
 	limitBytes: number;
 	readonly #sink: LineSplitterSink;
@@ -39,9 +39,9 @@ export class LineSplitter {
 		this.#sink = sink;
 	}
 
-	/** Takes the next chunk. Call it only after take() has returned false. */
+	/** Supplies the next chunk. The previous one must be used up: take() has returned false. */
 	feed(chunk: Buffer): void {
-		if (this.#broken) return;
+		if (this.#isClosed) return;
 		this.#chunk = chunk;
 		this.#position = 0;
 		this.#text = isAscii(chunk) ? chunk.toString("latin1") : undefined;
@@ -50,37 +50,42 @@ export class LineSplitter {
 	/** Delivers the next line, or an error instead. Returns false when the chunk is used up. */
 	take(): boolean {
 		const start = this.#position;
-		if (start >= this.#chunk.length) return this.#useUp();
-		const end = this.#text === undefined ? this.#chunk.indexOf(LINE_FEED, start) : this.#text.indexOf("\n", start);
-		const lengthBytes = this.#held + (end < 0 ? this.#chunk.length : end) - start;
-		if (lengthBytes > this.limitBytes) return this.#break();
-		if (end < 0) {
-			this.#hold(start, this.#chunk.length);
-			return this.#useUp();
+		if (start >= this.#chunk.length) return this.#releaseChunk();
+		const newline = this.#text === undefined ? this.#chunk.indexOf(LINE_FEED, start) : this.#text.indexOf("\n", start);
+		const end = newline < 0 ? this.#chunk.length : newline;
+		const lengthBytes = this.#unfinishedBytes + end - start;
+		if (lengthBytes > this.limitBytes) {
+			this.close();
+			this.#sink.fault("line-too-long");
+			return false;
+		}
+		if (newline < 0) {
+			this.#appendToUnfinished(start, end);
+			return this.#releaseChunk();
 		}
 		this.#position = end + 1;
-		if (this.#held === 0) {
+		if (this.#unfinishedBytes === 0) {
 			this.#deliver(this.#chunk, start, end, this.#text);
 		} else {
-			this.#hold(start, end);
-			this.#held = 0;
+			this.#appendToUnfinished(start, end);
+			this.#unfinishedBytes = 0;
 			this.#deliver(this.#unfinished, 0, lengthBytes, undefined);
-			if (this.#unfinished.length > KEPT_BUFFER_BYTES) this.#unfinished = NOTHING;
+			if (this.#unfinished.length > MAX_RETAINED_BUFFER_BYTES) this.#unfinished = EMPTY;
 		}
-		return !this.#broken;
+		return !this.#isClosed;
 	}
 
-	/** The beginning of the unfinished line. */
+	/** The bytes of the unfinished line so far. */
 	get rest(): Buffer {
-		return this.#unfinished.subarray(0, this.#held);
+		return this.#unfinished.subarray(0, this.#unfinishedBytes);
 	}
 
-	/** Releases its memory. Nothing is delivered any more. */
+	/** Frees the buffers. Nothing is delivered afterwards. */
 	close(): void {
-		this.#broken = true;
-		this.#unfinished = NOTHING;
-		this.#held = 0;
-		this.#useUp();
+		this.#isClosed = true;
+		this.#unfinished = EMPTY;
+		this.#unfinishedBytes = 0;
+		this.#releaseChunk();
 	}
 
 	#deliver(bytes: Buffer, start: number, end: number, text: string | undefined): void {
@@ -91,27 +96,22 @@ export class LineSplitter {
 		else this.#sink.fault("invalid-utf8");
 	}
 
-	/** Adds a part of the chunk to the unfinished line, which take() has found to be within the limit. The buffer doubles, so each byte is copied about twice. */
-	#hold(start: number, end: number): void {
-		const neededBytes = this.#held + end - start;
+	/** take() has already checked the limit. The buffer grows by doubling, so each byte is copied about twice. */
+	#appendToUnfinished(start: number, end: number): void {
+		const neededBytes = this.#unfinishedBytes + end - start;
 		if (neededBytes > this.#unfinished.length) {
-			const bufferBytes = Math.min(this.limitBytes, Math.max(FIRST_BUFFER_BYTES, 2 * this.#unfinished.length, neededBytes));
+			const bufferBytes = Math.min(this.limitBytes, Math.max(MIN_BUFFER_BYTES, 2 * this.#unfinished.length, neededBytes));
 			const buffer = Buffer.allocUnsafeSlow(bufferBytes);
-			this.#unfinished.copy(buffer, 0, 0, this.#held);
+			this.#unfinished.copy(buffer, 0, 0, this.#unfinishedBytes);
 			this.#unfinished = buffer;
 		}
-		this.#chunk.copy(this.#unfinished, this.#held, start, end);
-		this.#held = neededBytes;
+		this.#chunk.copy(this.#unfinished, this.#unfinishedBytes, start, end);
+		this.#unfinishedBytes = neededBytes;
 	}
 
-	#break(): boolean {
-		this.close();
-		this.#sink.fault("line-too-long");
-		return false;
-	}
-
-	#useUp(): false {
-		this.#chunk = NOTHING;
+	/** Returns false, for take() to pass on. */
+	#releaseChunk(): false {
+		this.#chunk = EMPTY;
 		this.#text = undefined;
 		this.#position = 0;
 		return false;

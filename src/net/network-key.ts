@@ -1,5 +1,5 @@
 // The secret that all nodes of a private network share, and the text format of its file.
-const LINE = /^gimps-node network key 1: ([A-Za-z0-9_-]{43})\n?$/;
+const FILE_FORMAT = /^gimps-node network key 1: ([A-Za-z0-9_-]{43})\n?$/;
 
 /** 32 bytes. */
 export type NetworkKey = Buffer;
@@ -9,6 +9,6 @@ export function formatNetworkKey(key: NetworkKey): string {
 }
 
 export function parseNetworkKey(text: string): NetworkKey | undefined {
-	const secret = LINE.exec(text)?.[1];
+	const secret = FILE_FORMAT.exec(text)?.[1];
 	return secret === undefined ? undefined : Buffer.from(secret, "base64url");
 }

@@ -1,92 +1,84 @@
-// Decides which link may read, and when, so that peers that flood this node neither delay the others nor stop the search for primes.
+// Decides which link may read, and when. Without this, peers that flood the node would delay the other peers and take the CPU from the search for primes.
+// A link (link.ts) calls onReadable() when bytes have arrived, and the scheduler calls the link's readLine(), at once or later. Three rules apply:
 //
-// Between links it uses start-time fair queueing: the virtual time of a link grows by the time that its lines take, and the link with the lowest virtual
-// time is read first. A link that sends little is read at once, however many others flood.
-//
-// All links together have to pause after they were read. A leaky bucket measures by how much reading exceeds an eighth of a processor. Until the bucket is
-// full, reading may use two fifths of a processor; after that only an eighth, until the bucket is half empty.
+// 1. Priority. A "light" link, one that sends little, is read ahead of the "heavy" links, and even during the pauses of rule 3.
+// 2. Fairness (start-time fair queueing). Each link has a virtual time, which grows by the time that its lines take to process. The heavy link with the
+//    lowest virtual time is read next.
+// 3. Throttling. Every read is followed by a proportional pause for all heavy links, which limits reading to 2/5 of a CPU. A leaky bucket detects sustained
+//    floods: it fills while reading takes more than 1/8 of a CPU. Once it is full, reading is limited to 1/8 until the bucket is half empty.
 
-/** Reading may occupy the event loop for about this long before timers and other sockets have their turn. */
+/** A turn: how long reading may occupy the event loop before timers and other sockets are served. */
 export const READ_TURN_MS = 8;
-/** The time that one link gets in a turn while others wait. */
+/** A slice: the part of a turn that one link gets while others wait. */
 export const READ_SLICE_MS = 1;
-/** Lines between two readings of the clock. One costs a thirtieth of a line, and the sixteen most expensive lines take a few milliseconds. */
+/** Reading the clock costs a thirtieth as much as processing a line, and even 16 of the most expensive lines take only a few milliseconds. */
 export const LINES_BETWEEN_CLOCK_READS = 16;
 
-/** The pause after reading is this many times as long as the reading, which therefore uses at most two fifths of a processor. */
-export const READ_PAUSE = 1.5;
-/** The same once the leaky bucket is full. Reading, including everything that it causes, then uses an eighth of a processor. */
-export const LASTING_READ_PAUSE = 7;
-/** Reading without any pause would fill the leaky bucket in this time, and a flood fills it in five seconds. The initial sync of a million records needs less. */
+/** The length of a pause as a multiple of the reading time before it: 1 ms of reading in 2.5 ms is 2/5 of a CPU. */
+export const PAUSE_FACTOR = 1.5;
+/** The same during a sustained flood: 1 ms in 8 ms. */
+export const FLOOD_PAUSE_FACTOR = 7;
+/** The size of the leaky bucket, as the time in which reading without pauses would fill it. The initial sync of a million records takes less. */
 export const READ_BURST_MS = 1_500;
-/** However busy the process is, reading continues after this time. */
-const LONGEST_PAUSE_MS = 200;
-/** How often the processor time of the process is queried, which takes longer than reading a line. */
+/** The longest pause that work other than reading can cause, because that work may have nothing to do with the peers. */
+const MAX_PAUSE_MS = 200;
+/** Querying the CPU time of the process takes longer than processing a line. */
 const CPU_QUERY_INTERVAL_MS = 50;
 
-/** What a link sends is averaged over this time, to find out whether it sends little. */
-export const LITTLE_FOR_MS = 2_000;
-/**
- * A link that sends less than this on average is read at any time: a dozen short messages a second. A flooding link gets one slice in some seconds in this
- * way, and a hundred of them less than a tenth of the time.
- */
-const LITTLE_BYTES_EACH_MS = 2;
+/** A link is light if it sends less than this on average: a dozen short messages a second. */
+const LIGHT_BYTES_PER_MS = 2;
+/** A quiet link can save up its allowance for at most this long. */
+export const LIGHT_WINDOW_MS = 2_000;
 
-/** What each read costs in the system and the runtime, besides its lines. */
-const READ_OVERHEAD_MS = 0.05;
-/** Each read counts as this many bytes more. Otherwise a hundred links that send single bytes could use two fifths of a processor. */
-const READ_OVERHEAD_BYTES = 32;
-/**
- * A read of less than a message counts as more, so that a peer that sends byte by byte is read less often while the kernel collects its bytes. If no other
- * link waits, this delays a slow peer by milliseconds.
- */
-const LEAST_MESSAGE_BYTES = 64;
-const PARTIAL_MESSAGE = { tookMs: 0.25, bytes: 500 };
-/** The most time that one line is charged with: a line of 64 KiB full of leases takes half of it. */
-const LONGEST_LINE_MS = 0.5;
+interface Cost {
+	readonly ms: number;
+	readonly bytes: number;
+}
+/** Added to every read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks would stay light and use 2/5 of a CPU. */
+const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
+/** The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by byte is read less often, and its bytes accumulate. */
+const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };
+const MIN_MESSAGE_BYTES = 64;
+/** Twice what the most expensive line takes. If a line takes longer, the time went to garbage collection or another process, and the link is not charged. */
+const MAX_LINE_MS = 0.5;
 
+/** A link, as the scheduler sees it. The two times belong to the scheduler, and start at 0. */
 export interface Reader {
-	/** Processes one line; false when none is left. */
+	/** Processes one line; returns false when none is left. */
 	readLine(): boolean;
-	/** The bytes that it has read from its socket so far. */
 	readonly bytesRead: number;
-	/** Its virtual time, 0 at first. A link that was idle continues from the virtual time of the waiting ones. */
 	virtualTimeMs: number;
-	/** Until this time of performance.now() it counts as sending much; 0 at first. Measured in bytes, since any line may take long on a busy machine. */
+	/** The link is heavy until performance.now() reaches this time. Every byte that it sends moves the time forward. */
 	heavyUntilMs: number;
 }
 
 export class ReadScheduler {
-	/** Links with lines left. */
+	/** Links that have unprocessed bytes. */
 	readonly #waiting = new Set<Reader>();
-	/** The virtual time of the waiting links. */
+	/** The highest virtual time at which a read has started. A link that was idle resumes from here, so it cannot save up time. */
 	#virtualTimeMs = 0;
 	/** Undefined between turns. */
 	#turn: { readonly startMs: number; readonly end: NodeJS.Immediate } | undefined;
-	/** Links that send much are not read before this time. */
 	#pausedUntilMs = 0;
-	/** When the leaky bucket will be empty. The time until then is its level. */
-	#debtUntilMs = 0;
-	/** Whether the leaky bucket was full and is not half empty yet. */
-	#isLasting = false;
-	/** The processor time of all threads of this process at the last query. */
-	#cpuMs = 0;
-	#cpuQueriedAtMs = 0;
-	/** The time spent reading since the last query. */
-	#readMs = 0;
 	#pauseTimer: NodeJS.Timeout | undefined;
+	/** The leaky bucket: its level is the time from now until this moment. */
+	#bucketEmptyAtMs = 0;
+	/** True from when the bucket is full until it is half empty. */
+	#isFlooded = false;
+	/** The last query of the CPU time that all threads of this process have used, and the time spent reading since then. */
+	#cpuQuery = { atMs: 0, cpuMs: 0, readMs: 0 };
 
-	/** The reader has new bytes. They are processed now as far as the turn allows, and the rest later. */
-	offer(reader: Reader): void {
+	/** Processes the link's new bytes now, as far as the rules allow, and the rest in later turns. */
+	onReadable(reader: Reader): void {
 		if (this.#waiting.has(reader)) return;
 		const nowMs = performance.now();
+		// A new link starts out light, but with no allowance saved up.
 		reader.heavyUntilMs ||= nowMs;
 		reader.virtualTimeMs = Math.max(reader.virtualTimeMs, this.#virtualTimeMs);
 		const turnEndMs = this.#beginTurn(nowMs) + READ_TURN_MS;
-		// A link that sends little is read at any time, and so are the first bytes of a new one.
-		const isNext = nowMs >= reader.heavyUntilMs || (this.#waiting.size === 0 && nowMs >= this.#pausedUntilMs);
-		if (isNext && nowMs < turnEndMs && this.#serve(reader, nowMs, turnEndMs)) return;
-		this.#waiting.add(reader);
+		const isNext = isLight(reader, nowMs) || (this.#waiting.size === 0 && nowMs >= this.#pausedUntilMs);
+		const isDrained = isNext && nowMs < turnEndMs && this.#serve(reader, nowMs, turnEndMs);
+		if (!isDrained) this.#waiting.add(reader);
 	}
 
 	remove(reader: Reader): void {
@@ -99,12 +91,13 @@ export class ReadScheduler {
 		clearTimeout(this.#pauseTimer);
 	}
 
-	/** Returns when the current turn began. It lasts until the event loop has polled the sockets and runs its immediates. */
+	/** Begins a turn unless one is running, and returns its start. The turn ends when the event loop runs its immediates, after polling the sockets. */
 	#beginTurn(nowMs: number): number {
 		this.#turn ??= { startMs: nowMs, end: setImmediate(() => this.#nextTurn()) };
 		return this.#turn.startMs;
 	}
 
+	/** Serves the waiting links for one turn. If some are left, a timer continues after the pause. */
 	#nextTurn(): void {
 		this.#turn = undefined;
 		if (this.#waiting.size === 0) return;
@@ -114,11 +107,11 @@ export class ReadScheduler {
 		const isPaused = startMs < this.#pausedUntilMs;
 		let nowMs = startMs;
 		for (; nowMs < turnEndMs; nowMs = performance.now()) {
-			const next = this.#next(nowMs);
-			if (next === undefined) return;
-			if (isPaused && nowMs < next.heavyUntilMs) break;
+			const reader = this.#pickReader(nowMs);
+			if (reader === undefined) return;
+			if (isPaused && !isLight(reader, nowMs)) break;
 			this.#beginTurn(startMs);
-			if (this.#serve(next, nowMs, turnEndMs)) this.#waiting.delete(next);
+			if (this.#serve(reader, nowMs, turnEndMs)) this.#waiting.delete(reader);
 		}
 		const pauseMs = Math.max(0, this.#pausedUntilMs - nowMs);
 		this.#pauseTimer ??= setTimeout(() => {
@@ -127,66 +120,67 @@ export class ReadScheduler {
 		}, pauseMs);
 	}
 
-	/** A link that sends little; otherwise the one with the lowest virtual time, and among equals the one that has waited longest. */
-	#next(nowMs: number): Reader | undefined {
-		let next: Reader | undefined;
+	/** Returns a light link if one is waiting, otherwise the link with the lowest virtual time. */
+	#pickReader(nowMs: number): Reader | undefined {
+		let lowest: Reader | undefined;
 		for (const reader of this.#waiting) {
-			if (nowMs >= reader.heavyUntilMs) return reader;
-			if (next === undefined || reader.virtualTimeMs < next.virtualTimeMs) next = reader;
+			if (isLight(reader, nowMs)) return reader;
+			if (lowest === undefined || reader.virtualTimeMs < lowest.virtualTimeMs) lowest = reader;
 		}
-		return next;
+		return lowest;
 	}
 
-	/** Reads from one link for a slice, or for the rest of the turn if no other waits. True if the link has no more lines. */
+	/** Reads from one link for a slice, or for the rest of the turn if no other link waits. Returns true if the link has no more lines. */
 	#serve(reader: Reader, nowMs: number, turnEndMs: number): boolean {
-		const others = this.#waiting.size - Number(this.#waiting.has(reader));
+		const othersWaiting = this.#waiting.size - Number(this.#waiting.has(reader));
+		const endMs = othersWaiting === 0 ? turnEndMs : Math.min(nowMs + READ_SLICE_MS, turnEndMs);
 		this.#virtualTimeMs = Math.max(this.#virtualTimeMs, reader.virtualTimeMs);
-		const { bytesRead } = reader;
-		const { lines, isDry } = readUntil(reader, others === 0 ? turnEndMs : Math.min(nowMs + READ_SLICE_MS, turnEndMs));
-		// More time went to the garbage collector or another process, for which the link must not be charged.
-		const linesMs = Math.min(performance.now() - nowMs, lines * LONGEST_LINE_MS);
-		const bytes = reader.bytesRead - bytesRead;
-		if (isDry && bytes < LEAST_MESSAGE_BYTES) this.#charge(reader, nowMs, PARTIAL_MESSAGE);
-		else this.#charge(reader, nowMs, { tookMs: READ_OVERHEAD_MS + linesMs, bytes: READ_OVERHEAD_BYTES + bytes });
-		return isDry;
+		const bytesBefore = reader.bytesRead;
+		const { lines, isDrained } = readUntil(reader, endMs);
+		const ms = Math.min(performance.now() - nowMs, lines * MAX_LINE_MS);
+		const bytes = reader.bytesRead - bytesBefore;
+		if (isDrained && bytes < MIN_MESSAGE_BYTES) this.#charge(reader, nowMs, PARTIAL_MESSAGE_COST);
+		else this.#charge(reader, nowMs, { ms: READ_OVERHEAD.ms + ms, bytes: READ_OVERHEAD.bytes + bytes });
+		return isDrained;
 	}
 
-	/** Counts what a link has read since nowMs: for its virtual time, for its average of bytes, for the pause of all links, and in the leaky bucket. */
-	#charge(reader: Reader, nowMs: number, { tookMs, bytes }: typeof PARTIAL_MESSAGE): void {
-		reader.virtualTimeMs += tookMs;
-		reader.heavyUntilMs = Math.max(reader.heavyUntilMs, nowMs - LITTLE_FOR_MS) + bytes / LITTLE_BYTES_EACH_MS;
+	/** Accounts for a read that started at nowMs, under each of the three rules. */
+	#charge(reader: Reader, nowMs: number, cost: Cost): void {
+		reader.heavyUntilMs = Math.max(reader.heavyUntilMs, nowMs - LIGHT_WINDOW_MS) + cost.bytes / LIGHT_BYTES_PER_MS;
+		reader.virtualTimeMs += cost.ms;
 
-		const fullMs = LASTING_READ_PAUSE * READ_BURST_MS;
-		// Once full, the bucket has to be half empty. Otherwise reading would be fast again after each pause.
-		this.#isLasting = this.#debtUntilMs - nowMs >= (this.#isLasting ? fullMs / 2 : fullMs);
-		const pause = this.#isLasting ? LASTING_READ_PAUSE : READ_PAUSE;
-		this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs) + (1 + pause) * tookMs;
-		this.#debtUntilMs = Math.max(this.#debtUntilMs, nowMs) + (1 + LASTING_READ_PAUSE) * tookMs;
-		this.#readMs += tookMs;
+		const fullLevelMs = FLOOD_PAUSE_FACTOR * READ_BURST_MS;
+		this.#isFlooded = this.#bucketEmptyAtMs - nowMs >= (this.#isFlooded ? fullLevelMs / 2 : fullLevelMs);
+		const pauseFactor = this.#isFlooded ? FLOOD_PAUSE_FACTOR : PAUSE_FACTOR;
+		this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs) + (1 + pauseFactor) * cost.ms;
+		this.#bucketEmptyAtMs = Math.max(this.#bucketEmptyAtMs, nowMs) + (1 + FLOOD_PAUSE_FACTOR) * cost.ms;
+		this.#cpuQuery.readMs += cost.ms;
 	}
 
-	/** During a lasting flood the links also pause for the work that reading caused in any thread: answers, signatures, garbage collection. */
+	/** During a sustained flood, the links also pause for the work that their messages cause in any thread: replies, signatures, garbage collection. */
 	#chargeOtherWork(nowMs: number): void {
-		if (nowMs < this.#cpuQueriedAtMs + CPU_QUERY_INTERVAL_MS) return;
-		this.#cpuQueriedAtMs = nowMs;
+		if (nowMs < this.#cpuQuery.atMs + CPU_QUERY_INTERVAL_MS) return;
 		const { user, system } = process.cpuUsage();
 		const cpuMs = (user + system) / 1_000;
-		const otherWorkMs = Math.max(0, cpuMs - this.#cpuMs - this.#readMs);
-		this.#cpuMs = cpuMs;
-		this.#readMs = 0;
-		if (!this.#isLasting) return;
-		const pauseMs = LASTING_READ_PAUSE * otherWorkMs;
-		this.#debtUntilMs = Math.max(this.#debtUntilMs, nowMs) + pauseMs;
-		// Limited, because something other than reading may keep the process busy.
-		const pausedUntilMs = Math.min(nowMs + LONGEST_PAUSE_MS, Math.max(this.#pausedUntilMs, nowMs) + pauseMs);
+		const otherWorkMs = Math.max(0, cpuMs - this.#cpuQuery.cpuMs - this.#cpuQuery.readMs);
+		this.#cpuQuery = { atMs: nowMs, cpuMs, readMs: 0 };
+		if (!this.#isFlooded) return;
+		const pauseMs = FLOOD_PAUSE_FACTOR * otherWorkMs;
+		this.#bucketEmptyAtMs = Math.max(this.#bucketEmptyAtMs, nowMs) + pauseMs;
+		const pausedUntilMs = Math.min(nowMs + MAX_PAUSE_MS, Math.max(this.#pausedUntilMs, nowMs) + pauseMs);
 		this.#pausedUntilMs = Math.max(this.#pausedUntilMs, pausedUntilMs);
 	}
 }
 
-/** Reads lines until this time, or until the link has no more. */
-function readUntil(reader: Reader, endMs: number): { readonly lines: number; readonly isDry: boolean } {
-	for (let lines = 0; ;) {
-		if (!reader.readLine()) return { lines, isDry: true };
-		if (++lines % LINES_BETWEEN_CLOCK_READS === 0 && performance.now() >= endMs) return { lines, isDry: false };
+function isLight(reader: Reader, nowMs: number): boolean {
+	return nowMs >= reader.heavyUntilMs;
+}
+
+function readUntil(reader: Reader, endMs: number): { readonly lines: number; readonly isDrained: boolean } {
+	let lines = 0;
+	while (reader.readLine()) {
+		lines++;
+		if (lines % LINES_BETWEEN_CLOCK_READS === 0 && performance.now() >= endMs) return { lines, isDrained: false };
 	}
+	return { lines, isDrained: true };
 }

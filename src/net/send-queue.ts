@@ -1,31 +1,31 @@
-// The lines that wait to be written to one link. They are written in batches: the next batch follows only when the operating system has taken the
-// one before, so that a peer that stops reading is noticed after a fixed time, and what it may cost in memory is bounded.
+// The lines that wait to be written to one link (a connection to a peer). They are written in chunks, and the next chunk follows only when the operating
+// system has accepted the previous one. So a peer that stops reading is noticed after a fixed time, and the memory that it can tie up is bounded.
 import type { Duplex } from "node:stream";
 import { stringify } from "ndjson";
 import { QUEUED_LINE_OVERHEAD_BYTES, type TransportLimits, WRITE_BATCH_BYTES } from "./limits.ts";
 
-/** A message as a line of JSON. It is made once for all links that it is sent to. */
+/** A message as a line of JSON. It is serialised once, however many links it is sent to. */
 export interface OutboundLine {
 	readonly text: string;
 	readonly bytes: number;
 }
 
-/** The project frames its messages with the ndjson package. One stream writes all lines: as an object stream it emits "data" before write() returns. */
+/** One ndjson stream serialises all messages. It emits "data" before write() returns, so it can be used synchronously. */
 const ndjson = stringify();
-let written = "";
-ndjson.on("data", (line: string) => (written = line));
+let lastLine = "";
+ndjson.on("data", (line: string) => (lastLine = line));
 
 export function outboundLine(message: object): OutboundLine {
 	ndjson.write(message);
 	// On Windows the package ends lines with \r\n.
-	const text = written.endsWith("\r\n") ? `${written.slice(0, -2)}\n` : written;
+	const text = lastLine.endsWith("\r\n") ? `${lastLine.slice(0, -2)}\n` : lastLine;
 	return { text, bytes: Buffer.byteLength(text) };
 }
 
 /** Counters of all links together. */
 export interface Traffic {
 	bytesReceived: number;
-	/** Bytes that the operating system has taken. */
+	/** Bytes that the operating system has accepted. */
 	bytesSent: number;
 	/** Bytes that are queued or being written, with the overhead of each line. */
 	queuedBytes: number;
@@ -39,14 +39,14 @@ export class SendQueue {
 	readonly #lines: OutboundLine[] = [];
 	/** Bytes that are queued or being written, with the overhead of each line. */
 	queuedBytes = 0;
-	/** A batch is being written, or will be at the end of the current turn of the event loop. */
+	/** True while a write is in progress or scheduled. */
 	#isFlushing = false;
 	#isFinishing = false;
 	#isClosed = false;
 	#drainTimer: NodeJS.Timeout | undefined;
-	#onDrained: (() => void)[] = [];
+	#drainCallbacks: (() => void)[] = [];
 
-	/** onStalled is called when the peer has taken nothing for the drain timeout, or when a line would exceed the link's limit. */
+	/** onStalled is called when the peer has accepted nothing for the drain timeout, or when a line would exceed the link's limit. */
 	constructor(limits: TransportLimits, socket: Duplex, traffic: Traffic, onStalled: () => void) {
 		this.#limits = limits;
 		this.#socket = socket;
@@ -58,13 +58,13 @@ export class SendQueue {
 		const costBytes = line.bytes + QUEUED_LINE_OVERHEAD_BYTES;
 		if (this.queuedBytes + costBytes > this.#limits.linkQueueLimitBytes) return this.#onStalled();
 		this.#lines.push(line);
-		this.#count(costBytes);
+		this.#addQueuedBytes(costBytes);
 		this.#scheduleFlush();
 	}
 
-	/** Calls back once, in a later turn of the event loop, when everything is written. Never calls back after close(). */
-	drained(call: () => void): void {
-		this.#onDrained.push(call);
+	/** Calls back once, asynchronously, when the queue is empty. Never calls back after close(). */
+	onceDrained(callback: () => void): void {
+		this.#drainCallbacks.push(callback);
 		this.#scheduleFlush();
 	}
 
@@ -79,10 +79,10 @@ export class SendQueue {
 		this.#isClosed = true;
 		clearTimeout(this.#drainTimer);
 		this.#lines.length = 0;
-		this.#count(-this.queuedBytes);
+		this.#addQueuedBytes(-this.queuedBytes);
 	}
 
-	/** Writes after the caller's current turn, so that all answers to one chunk of input leave in one write. */
+	/** Defers the write to the next tick, so that all replies to one chunk of input leave in one write. */
 	#scheduleFlush(): void {
 		if (this.#isFlushing) return;
 		this.#isFlushing = true;
@@ -93,12 +93,14 @@ export class SendQueue {
 		if (this.#isClosed) return;
 		if (this.#lines.length === 0) {
 			this.#isFlushing = false;
-			// Before the callbacks: if one sends more and hangs up, that is written first.
+			// This check precedes the callbacks, so that a callback can queue more lines and then call finish() without losing them.
 			if (this.#isFinishing) this.#socket.end();
-			for (const call of this.#onDrained.splice(0)) call();
+			for (const callback of this.#drainCallbacks.splice(0)) callback();
 			return;
 		}
-		let [text, bytes, lines] = ["", 0, 0];
+		let text = "";
+		let bytes = 0;
+		let lines = 0;
 		for (const line of this.#lines) {
 			if (bytes > 0 && bytes + line.bytes > WRITE_BATCH_BYTES) break;
 			text += line.text;
@@ -108,25 +110,22 @@ export class SendQueue {
 		this.#lines.splice(0, lines);
 		// A text with as many bytes as characters is plain ASCII, which Node writes faster as latin1.
 		const encoding = bytes === text.length ? "latin1" : "utf8";
-		this.#socket.write(text, encoding, (error) => this.#written(bytes, lines, error));
-		if (this.#socket.writableLength > 0) this.#watch();
+		this.#socket.write(text, encoding, (error) => this.#onWritten(bytes, lines, error));
+		if (this.#socket.writableLength > 0) this.#startDrainTimer();
 	}
 
-	#written(bytes: number, lines: number, error: Error | null | undefined): void {
+	#onWritten(bytes: number, lines: number, error: Error | null | undefined): void {
 		clearTimeout(this.#drainTimer);
 		this.#drainTimer = undefined;
 		// After a failed write the socket emits "error" and "close", which end the link.
-		if (this.#isClosed || (error !== null && error !== undefined)) return;
-		this.#count(-bytes - lines * QUEUED_LINE_OVERHEAD_BYTES);
+		if (this.#isClosed || error) return;
+		this.#addQueuedBytes(-bytes - lines * QUEUED_LINE_OVERHEAD_BYTES);
 		this.#traffic.bytesSent += bytes;
 		this.#flush();
 	}
 
-	/**
-	 * Starts the drain timeout. It takes effect only after the event loop has polled the sockets once more: if this process was suspended, the peer may
-	 * have read everything meanwhile.
-	 */
-	#watch(): void {
+	/** When the timer fires, the event loop gets one more poll of the sockets: if this process was suspended, the peer may have read everything meanwhile. */
+	#startDrainTimer(): void {
 		const timer = setTimeout(() => {
 			setImmediate(() => {
 				if (this.#drainTimer === timer && !this.#isClosed) this.#onStalled();
@@ -135,7 +134,7 @@ export class SendQueue {
 		this.#drainTimer = timer;
 	}
 
-	#count(bytes: number): void {
+	#addQueuedBytes(bytes: number): void {
 		this.queuedBytes += bytes;
 		this.#traffic.queuedBytes += bytes;
 	}

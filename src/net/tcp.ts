@@ -1,17 +1,19 @@
-// Connections over TCP: accepts them on a port, and dials addresses. Each dial has exactly one outcome, and each accepted socket is either admitted or
-// refused.
-import { lookup, type LookupAllOptions } from "node:dns";
+// The TCP side of the transport (transport.ts): listens on a port, dials addresses, and runs the TLS handshake if the network is private.
+// Each dial ends in exactly one event, connected() or dialFailed().
+import { lookup } from "node:dns";
 import { once } from "node:events";
-import { createServer, type LookupFunction, type Server, Socket } from "node:net";
+import { type AddressInfo, createServer, type LookupFunction, type Server, Socket } from "node:net";
 import { type Address, formatAddress, mayName, parseAddress, parseHost, type Reach } from "../common/address.ts";
 import { type ConnectionGate, PendingConnections } from "./admission.ts";
 import { bindingOf, type Direction, secure } from "./handshake.ts";
-import { KEEP_ALIVE_DELAY_MS, LINK_LIMIT, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
+import { LINK_LIMIT, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
 import type { Connection } from "./link.ts";
 import type { NetworkKey } from "./network-key.ts";
 
-/** How TCP and the DHT report to the transport, which turns their connections into links. */
-export interface ConnectionSourceEvents {
+/** What the transport gives to its two sources of connections, TCP and the DHT. */
+export interface ConnectorDependencies {
+	readonly limits: TransportLimits;
+	readonly networkKey: NetworkKey | undefined;
 	readonly gate: ConnectionGate;
 	/** A connection is ready. If there is no slot for a link, its stream is destroyed. */
 	connected(connection: Connection): void;
@@ -20,53 +22,47 @@ export interface ConnectionSourceEvents {
 	dialFailed(address: string, reason: string): void;
 }
 
-interface TcpOptions extends Address {
-	readonly limits: TransportLimits;
-	readonly networkKey: NetworkKey | undefined;
-}
-
+/** TCP keep-alive starts after this much silence: soon enough to keep the connection in a router's NAT table. */
+const KEEP_ALIVE_DELAY_MS = 20_000;
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS, highWaterMark: READ_AHEAD_BYTES };
 
 export class Tcp {
-	readonly #options: TcpOptions;
-	readonly #events: ConnectionSourceEvents;
-	/** Outgoing connections until the end of their handshakes. */
+	readonly #dependencies: ConnectorDependencies;
+	/** Outbound sockets that are still connecting or in their handshake. */
 	readonly #dials = new Set<Socket>();
-	/** Accepted connections until the end of their handshakes. */
-	readonly #waiting: PendingConnections<Socket>;
+	/** Inbound sockets that are still in their handshake. */
+	readonly #handshakes: PendingConnections<Socket>;
 	#server: Server | undefined;
 
-	constructor(options: TcpOptions, events: ConnectionSourceEvents) {
-		this.#options = options;
-		this.#events = events;
-		this.#waiting = new PendingConnections(options.limits.silentLinkLimit, Math.random);
+	constructor(dependencies: ConnectorDependencies) {
+		this.#dependencies = dependencies;
+		this.#handshakes = new PendingConnections(dependencies.limits.silentLinkLimit, Math.random);
 	}
 
-	/** Connections in both directions that may still become links. */
-	get size(): number {
-		return this.#dials.size + this.#waiting.size;
+	/** The number of connections, inbound and outbound, that are still being set up. */
+	get pendingCount(): number {
+		return this.#dials.size + this.#handshakes.hosts.size;
 	}
 
-	get dialling(): number {
+	get dialCount(): number {
 		return this.#dials.size;
 	}
 
 	/** Resolves with the bound address. Rejects with the system's error (EADDRINUSE, EACCES, ENOTFOUND ...). */
-	async listen(): Promise<Address> {
-		const { host, port } = this.#options;
+	async listen({ host, port }: Address): Promise<Address> {
 		const server = createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, (socket) => void this.#accept(socket));
 		this.#server = server.listen({ host, port, backlog: LINK_LIMIT });
 		await once(server, "listening");
 		// The system could not accept a connection, for example without a free file descriptor. The server continues to listen.
-		server.on("error", (error: NodeJS.ErrnoException) => this.#events.refused("", error.code ?? error.message));
-		const bound = server.address();
-		if (bound === null || typeof bound === "string") throw new Error("a TCP server is bound to a host and a port");
+		server.on("error", (error: NodeJS.ErrnoException) => this.#dependencies.refused("", error.code ?? error.message));
+		const bound = server.address() as AddressInfo;
 		return { host: bound.address, port: bound.port };
 	}
 
 	/**
-	 * learnedFrom: the reach of the peer that named the address. A host name must not resolve to an address that this peer may not name, or a distant peer
-	 * could make the node connect to services near it. Null: any address is allowed. refusal: fail with this reason without trying.
+	 * learnedFrom: where the peer that supplied the address is (this machine, a private network or the internet), or null if no restriction applies. A host
+	 * name must not resolve to anything closer than that peer, or a remote peer could make this node connect to local services.
+	 * refusal: if set, the dial fails with this reason without connecting.
 	 */
 	async dial(address: string, learnedFrom: Reach | null, refusal: string | undefined): Promise<void> {
 		// The socket may emit an error even after destroy().
@@ -74,17 +70,18 @@ export class Tcp {
 		this.#dials.add(socket);
 		const target = parseAddress(address);
 		if (target === undefined || refusal !== undefined) socket.destroy(new Error(refusal ?? "not an address"));
-		else socket.connect({ ...target, ...(learnedFrom === null ? {} : { lookup: lookupFor(learnedFrom) }) });
-		const outcome = await this.#outcomeOf(socket, "dialled");
+		else if (learnedFrom === null) socket.connect(target);
+		else socket.connect({ ...target, autoSelectFamily: true, lookup: filteredLookup(learnedFrom) });
+		const outcome = await this.#establish(socket, "dialled");
 		this.#dials.delete(socket);
-		if (typeof outcome !== "string") return this.#connected(outcome, "dialled", address);
-		this.#events.dialFailed(address, outcome);
+		if (typeof outcome !== "string") return this.#onConnected(outcome, "dialled", address);
+		this.#dependencies.dialFailed(address, outcome);
 	}
 
 	/** Stops listening and aborts unfinished connections. Resolves when all accepted sockets are closed, too. */
 	async stop(): Promise<void> {
 		const closed = this.#server?.[Symbol.asyncDispose]();
-		for (const socket of [...this.#dials, ...this.#waiting]) socket.destroy(new Error("stopped"));
+		for (const socket of [...this.#dials, ...this.#handshakes.hosts.keys()]) socket.destroy(new Error("stopped"));
 		await closed;
 	}
 
@@ -95,30 +92,30 @@ export class Tcp {
 		const host = parseHost(socket.remoteAddress ?? "");
 		const port = socket.remotePort;
 		if (host === undefined || port === undefined) return void socket.destroy();
-		const reason = this.#events.gate.refuses(host, performance.now());
+		const reason = this.#dependencies.gate.check(host, performance.now());
 		if (reason !== undefined) {
 			socket.destroy();
-			return this.#events.refused(host, reason);
+			return this.#dependencies.refused(host, reason);
 		}
 		const address = formatAddress({ host, port });
-		if (this.#options.networkKey === undefined) return this.#connected(socket, "accepted", address);
-		const securing = this.#outcomeOf(socket, "accepted");
-		this.#waiting.enter(socket, host)?.destroy(new Error("silent while others wait"));
+		if (this.#dependencies.networkKey === undefined) return this.#onConnected(socket, "accepted", address);
+		const securing = this.#establish(socket, "accepted");
+		this.#handshakes.enter(socket, host)?.destroy(new Error("silent while others wait"));
 		const outcome = await securing;
-		this.#waiting.leave(socket);
-		if (typeof outcome === "string") this.#events.refused(host, outcome);
-		else this.#connected(outcome, "accepted", address);
+		this.#handshakes.leave(socket);
+		if (typeof outcome === "string") this.#dependencies.refused(host, outcome);
+		else this.#onConnected(outcome, "accepted", address);
 	}
 
-	/** Resolves with the socket that carries the lines, or with the reason for the failure: the error with which the socket was destroyed. */
-	async #outcomeOf(socket: Socket, direction: Direction): Promise<Socket | string> {
-		const { limits, networkKey: key } = this.#options;
+	/** Waits for the connection and the handshake, if any. Resolves with the socket that will carry the lines, or with the reason for the failure. */
+	async #establish(socket: Socket, direction: Direction): Promise<Socket | string> {
+		const { limits, networkKey } = this.#dependencies;
 		const timer = setTimeout(() => socket.destroy(new Error("timeout")), limits.dialTimeoutMs);
 		try {
-			if (direction === "dialled") await connected(socket);
-			return key === undefined ? socket : await secure(socket, direction, key);
+			if (direction === "dialled") await waitForConnect(socket);
+			return networkKey === undefined ? socket : await secure(socket, direction, networkKey);
 		} catch (error) {
-			// Operators can look up the codes of the system, such as ECONNREFUSED.
+			// A system error code such as ECONNREFUSED is easier to look up than its message.
 			const { code, message } = error as NodeJS.ErrnoException;
 			return code ?? message;
 		} finally {
@@ -126,13 +123,13 @@ export class Tcp {
 		}
 	}
 
-	#connected(stream: Socket, direction: Direction, address: string): void {
+	#onConnected(stream: Socket, direction: Direction, address: string): void {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
-		this.#events.connected({ stream, direction, address, host, binding: bindingOf(stream) });
+		this.#dependencies.connected({ stream, direction, address, host, binding: bindingOf(stream) });
 	}
 }
 
-async function connected(socket: Socket): Promise<void> {
+async function waitForConnect(socket: Socket): Promise<void> {
 	await once(socket, "connect");
 	// If nobody listens on a local port, the system may choose this very port for the outgoing connection, which then reaches itself.
 	if (socket.localPort !== socket.remotePort || socket.localAddress !== socket.remoteAddress) return;
@@ -140,18 +137,13 @@ async function connected(socket: Socket): Promise<void> {
 	throw new Error("ECONNREFUSED");
 }
 
-/** Resolves a host name like the system, but without the addresses that the peer may not name. */
-function lookupFor(learnedFrom: Reach): LookupFunction {
-	return (name, options, answer) => {
-		const all: LookupAllOptions = { ...options, all: true };
-		lookup(name, all, (error, found) => {
-			const allowed = (error === null ? found : []).filter(({ address }) => mayName(learnedFrom, parseHost(address) ?? ""));
-			const [first] = allowed;
-			if (error !== null) answer(error, "");
-			else if (first === undefined)
-				answer(Object.assign(new Error("the name leads to an address that the peer may not name"), { code: "EFORBIDDEN" }), "");
-			else if (options.all === true) answer(null, allowed);
-			else answer(null, first.address, first.family);
+/** A DNS lookup that omits the addresses that the peer may not direct us to. It returns a list, as a socket with autoSelectFamily expects. */
+function filteredLookup(learnedFrom: Reach): LookupFunction {
+	return (name, options, callback) =>
+		lookup(name, { ...options, all: true }, (error, found) => {
+			if (error !== null) return callback(error, []);
+			const allowed = found.filter(({ address }) => mayName(learnedFrom, parseHost(address) ?? ""));
+			if (allowed.length > 0) return callback(null, allowed);
+			callback(Object.assign(new Error("the name resolves only to forbidden addresses"), { code: "EFORBIDDEN" }), []);
 		});
-	};
 }

@@ -1,6 +1,6 @@
-// All links of a node, over TCP, WebSockets and, with --join, the DHT. Receives lines, sends messages, and enforces the limits of limits.ts.
-// Guarantees that no event is emitted from within a call to the transport, except accept(), that no line follows a hangUp(), and that every opened link is
-// closed exactly once. It does not parse lines, and it knows only links, not nodes. It dials only on request.
+// The network layer of a node: all its links (open connections), over TCP, WebSockets and, with --join, the DHT. It reports received lines, sends messages,
+// and enforces the limits of limits.ts. It does not parse lines, does not know which node is behind a link, and dials only when asked to.
+// Events are never emitted synchronously from a method, except from accept(). No line follows hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, isLoopback, keyIn, type Reach } from "../common/address.ts";
 import { ConnectionGate } from "./admission.ts";
@@ -41,6 +41,7 @@ interface TransportEvents {
 }
 
 export class Transport {
+	readonly #address: Address;
 	readonly #limits: TransportLimits;
 	readonly #events: TransportEvents;
 	readonly #traffic: Traffic = { bytesReceived: 0, bytesSent: 0, queuedBytes: 0 };
@@ -56,29 +57,28 @@ export class Transport {
 
 	constructor(options: TransportOptions, events: TransportEvents) {
 		const limits = { ...DEFAULT_LIMITS, ...options.limits };
-		const { networkKey, swarm } = options;
+		const { host, port, networkKey, swarm } = options;
+		this.#address = { host, port };
 		this.#limits = limits;
 		this.#events = events;
 		this.#gate = new ConnectionGate(limits);
-		const sourceEvents = { ...events, gate: this.#gate, connected: (connection: Connection) => this.#admit(connection) };
-		this.#tcp = new Tcp({ ...options, limits, networkKey }, sourceEvents);
-		this.#swarm = swarm && new Swarm(swarm, { ...sourceEvents, networkKey });
-		this.#slots = new ConnectionSlots({ ...limits, isExempt: (host) => this.#gate.isExempt(host), random: Math.random });
+		this.#slots = new ConnectionSlots(limits);
+		const dependencies = { ...events, limits, networkKey, gate: this.#gate, connected: this.#admit.bind(this) };
+		this.#tcp = new Tcp(dependencies);
+		this.#swarm = swarm && new Swarm(swarm, dependencies);
 	}
 
 	/** Resolves with the bound address. Rejects with the system's error (EADDRINUSE, EACCES, ENOTFOUND ...). */
 	listen(): Promise<Address> {
-		this.#listening ??= this.#stopping === undefined ? this.#tcp.listen() : Promise.reject(new Error("the transport is stopped"));
+		this.#listening ??=
+			this.#stopping === undefined ? this.#tcp.listen(this.#address) : Promise.reject(new Error("the transport is stopped"));
 		return this.#listening;
 	}
 
-	/**
-	 * Connects to HOST:PORT or [IPV6]:PORT, or over the DHT to an address that it named; ends in opened() or dialFailed(). learnedFrom: the reach of the peer that
-	 * named the address, see Tcp.dial().
-	 */
+	/** Connects to HOST:PORT, [IPV6]:PORT or a DHT address, and reports opened() or dialFailed(). See Tcp.dial() for learnedFrom. */
 	dial(address: string, learnedFrom: Reach | null = null): void {
 		if (this.#stopping !== undefined) return;
-		const isFull = this.#connections >= this.#limits.linkLimit;
+		const isFull = this.#connectionCount >= this.#limits.linkLimit;
 		if (this.#swarm !== undefined && keyIn(address) !== undefined && !isFull) this.#swarm.dial(address);
 		else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
 	}
@@ -88,10 +88,10 @@ export class Transport {
 		return this.#limits.lineLimitBytes;
 	}
 
-	/** Takes a connection that was opened elsewhere, such as a browser's WebSocket. It has the limits of an unknown peer. */
+	/** Adds an inbound connection that was opened elsewhere, such as a browser's WebSocket. The usual limits apply. */
 	accept(connection: Connection): void {
 		const { stream, host } = connection;
-		const reason = this.#gate.refuses(host, performance.now());
+		const reason = this.#gate.check(host, performance.now());
 		if (this.#stopping === undefined && reason === undefined) return this.#admit(connection);
 		stream.destroy();
 		if (reason !== undefined) this.#events.refused(host, reason);
@@ -108,21 +108,21 @@ export class Transport {
 		if (open.length === 0) return;
 		const line = outboundLine(message);
 		for (const link of open) link.send(line);
-		while (this.#traffic.queuedBytes > this.#limits.totalQueueLimitBytes) this.#cutFullest();
+		while (this.#traffic.queuedBytes > this.#limits.totalQueueLimitBytes) this.#closeLongestQueue();
 	}
 
-	/** Calls back once, in a later turn of the event loop, when the link has written everything. Never calls back if the link is gone. */
-	drained(link: number, call: () => void): void {
-		this.#links.get(link)?.sendQueue.drained(call);
+	/** Calls back once, asynchronously, when the link has written its whole queue. Never calls back if the link is gone. */
+	drained(link: number, callback: () => void): void {
+		this.#links.get(link)?.sendQueue.onceDrained(callback);
 	}
 
 	/** The peer has sent a valid message: from now on long lines are allowed, and the link no longer counts as silent. */
 	trust(link: number): void {
-		this.#links.get(link)?.trust();
-		this.#slots.spoke(link);
+		this.#links.get(link)?.allowLongLines();
+		this.#slots.onFirstValidMessage(link);
 	}
 
-	/** Records a reason to keep the link when there are too many. */
+	/** Records a reason to protect the link from eviction. */
 	credit(link: number, credit: Credit): void {
 		this.#slots.credit(link, credit, performance.now());
 	}
@@ -132,7 +132,7 @@ export class Transport {
 		this.#links.get(link)?.hangUp(reason);
 	}
 
-	/** Refuses new connections from the host until this time of performance.now(). Existing links stay. */
+	/** Refuses new connections from the host until performance.now() reaches untilMs. Existing links stay. */
 	ban(host: string, untilMs: number): void {
 		this.#gate.ban(host, untilMs);
 	}
@@ -148,15 +148,15 @@ export class Transport {
 		return { ...this.#traffic, links: this.#links.size, relayed: this.#swarm?.relay?.stats ?? { pairs: 0, bytes: 0 } };
 	}
 
-	/** The number of links and of connections that may become one. */
-	get #connections(): number {
-		return this.#links.size + this.#tcp.size + (this.#swarm?.size ?? 0);
+	/** The number of links, plus the connections that are still being set up. */
+	get #connectionCount(): number {
+		return this.#links.size + this.#tcp.pendingCount + (this.#swarm?.pendingCount ?? 0);
 	}
 
 	/** The number of links that others may open: those not reserved for or used by our own dials. */
-	get #slotLimit(): number {
+	get #inboundSlotCount(): number {
 		const { linkLimit, linksKeptForDials } = this.#limits;
-		const dialling = this.#tcp.dialling + (this.#swarm?.dialling ?? 0);
+		const dialling = this.#tcp.dialCount + (this.#swarm?.dialCount ?? 0);
 		const dialled = dialling + [...this.#links.values()].filter(({ info }) => info.direction === "dialled").length;
 		return linkLimit - Math.max(dialled, Math.min(linksKeptForDials, Math.floor(linkLimit / 2)));
 	}
@@ -166,53 +166,52 @@ export class Transport {
 		const { stream, direction, host } = connection;
 		// dial() has already checked that there is room.
 		if (direction === "dialled") return this.#open(connection);
-		const decision = this.#slots.enter(host, this.#slotLimit, performance.now());
-		if ("refusal" in decision) {
+		const { refusal, evicted } = this.#slots.makeRoom(host, this.#inboundSlotCount, performance.now());
+		if (refusal !== undefined) {
 			stream.destroy();
-			return this.#events.refused(host, decision.refusal);
+			return this.#events.refused(host, refusal);
 		}
-		if (decision.evicted !== undefined) this.#links.get(decision.evicted)?.cut("gives way to a newcomer");
+		if (evicted !== undefined) this.#links.get(evicted)?.destroy("gives way to a newcomer");
 		this.#open(connection);
 	}
 
-	#open({ stream, ...end }: Connection): void {
-		const info: LinkInfo = { ...end, link: ++this.#lastLink, loopback: isLoopback(end.host) };
-		const common = { limits: this.#limits, scheduler: this.#scheduler, traffic: this.#traffic };
-		const link: Link = new Link(info, stream, common, {
+	#open({ stream, ...details }: Connection): void {
+		const info: LinkInfo = { ...details, link: ++this.#lastLink, loopback: isLoopback(details.host) };
+		const dependencies = { limits: this.#limits, scheduler: this.#scheduler, traffic: this.#traffic };
+		const link: Link = new Link(info, stream, dependencies, {
 			line: (text) => this.#events.line(info.link, text),
 			fault: (code) => {
 				this.#events.fault(info.link, code);
-				if (code === "line-too-long") link.cut(code);
+				if (code === "line-too-long") link.destroy(code);
 			},
-			closed: (reason) => this.#closed(link, reason),
+			closed: (reason) => this.#onClosed(link, reason),
 		});
 		this.#links.set(info.link, link);
 		this.#events.opened(info);
-		const longestSilent = info.direction === "dialled" ? undefined : this.#slots.take(info.link, info.host, performance.now());
-		if (longestSilent !== undefined) this.#links.get(longestSilent)?.cut("silent while others wait");
+		const evicted = info.direction === "dialled" ? undefined : this.#slots.add(info.link, info.host, performance.now());
+		if (evicted !== undefined) this.#links.get(evicted)?.destroy("silent while others wait");
 	}
 
-	#closed(link: Link, reason: string): void {
+	#onClosed(link: Link, reason: string): void {
 		this.#links.delete(link.info.link);
-		this.#slots.leave(link.info.link);
+		this.#slots.remove(link.info.link);
 		if (link.rest !== "") this.#events.unfinished?.(link.info, link.rest);
 		if (reason === ONLY_PEER_HAS_KEY) this.#events.refused(link.info.host, reason);
 		this.#events.closed(link.info.link, reason);
 	}
 
-	#cutFullest(): void {
-		let fullest: Link | undefined;
-		for (const link of this.#links.values()) if (link.sendQueue.queuedBytes > (fullest?.sendQueue.queuedBytes ?? 0)) fullest = link;
-		fullest?.cut("does not drain");
+	#closeLongestQueue(): void {
+		const [longest] = [...this.#links.values()].sort((a, b) => b.sendQueue.queuedBytes - a.sendQueue.queuedBytes);
+		longest?.destroy("does not drain");
 	}
 
 	async #stop(): Promise<void> {
-		// A server that is closed before it listens would start to listen later. Besides, no event may be emitted from within the call to stop().
+		// Wait for a pending listen(), or the server would start listening after it was closed. The await also keeps stop() from emitting events synchronously.
 		await this.#listening?.catch(() => {});
 		const closed = this.#tcp.stop();
 		this.#swarm?.stop();
 		for (const link of this.#links.values()) link.hangUp("stopped");
-		while (this.#connections > 0) await sleep(1);
+		while (this.#connectionCount > 0) await sleep(1);
 		await Promise.all([closed, this.#swarm?.close()]);
 		this.#scheduler.close();
 	}

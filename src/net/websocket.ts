@@ -1,52 +1,38 @@
-// Connections of browsers: a WebSocket as a stream of bytes, which then is a link like any other, with the limits of an unknown peer.
-// One message of the WebSocket is one line of the protocol, without its newline.
+// Lets a node in a browser tab connect to this node. Wraps its WebSocket in a byte stream, which the transport then treats like any inbound connection.
+// Each WebSocket message is one line of the protocol, without the newline.
 import type { IncomingMessage } from "node:http";
 import { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import { formatAddress, parseHost } from "../common/address.ts";
 import { visitorName } from "../common/visitor-name.ts";
-import type { Connection } from "./link.ts";
+import type { Transport } from "./transport.ts";
 
-const LINE_FEED = "\n";
+/** Handles an HTTP upgrade request. clientHost is the browser's address, if a proxy of ours forwarded the request. */
+export type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, clientHost?: string) => void;
 
-interface WebSocketUser {
-	readonly lineLimitBytes: number;
-	accept(connection: Connection): void;
-}
-
-/** Takes over an HTTP request that asks for a WebSocket. host: the browser's address, if a proxy of ours passed the request on. */
-export type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, host?: string) => void;
-
-export function acceptWebSockets(user: WebSocketUser): Upgrade {
-	// Compression would cost each connection 300 KB.
-	const server = new WebSocketServer({ noServer: true, maxPayload: user.lineLimitBytes, perMessageDeflate: false, clientTracking: false });
-	return (request, socket, head, host = request.socket.remoteAddress ?? "") =>
+export function acceptWebSockets(transport: Pick<Transport, "lineLimitBytes" | "accept">): Upgrade {
+	// Compression would cost 300 KB per connection.
+	const options = { noServer: true, maxPayload: transport.lineLimitBytes, perMessageDeflate: false, clientTracking: false };
+	const server = new WebSocketServer(options);
+	return (request, socket, head, clientHost = request.socket.remoteAddress ?? "") =>
 		server.handleUpgrade(request, socket, head, (webSocket) => {
-			const canonical = parseHost(host) ?? host;
-			user.accept({
-				stream: streamOf(webSocket),
-				direction: "accepted",
-				address: formatAddress({ host: canonical, port: request.socket.remotePort ?? 0 }),
-				host: canonical,
-				name: visitorName((request.url ?? "").split("?")[1] ?? ""),
-			});
+			const host = parseHost(clientHost) ?? clientHost;
+			const address = formatAddress({ host, port: request.socket.remotePort ?? 0 });
+			const name = visitorName(request.url?.split("?")[1] ?? "");
+			transport.accept({ stream: toByteStream(webSocket), direction: "accepted", address, host, name });
 		});
 }
 
-function streamOf(webSocket: WebSocket): Duplex {
-	/** The beginning of a line whose end has not been written yet. */
-	let unfinished = "";
+function toByteStream(webSocket: WebSocket): Duplex {
 	const stream = new Duplex({
-		// Written strings arrive as they are.
 		decodeStrings: false,
 		read: () => webSocket.resume(),
+		// A link always writes one or more complete lines.
 		write: (text: string | Buffer, _encoding, done) => {
-			const lines = (unfinished + text.toString()).split(LINE_FEED);
-			unfinished = lines.pop()!;
-			const last = lines.pop();
+			const lines = text.toString().slice(0, -1).split("\n");
+			const last = lines.pop()!;
 			for (const line of lines) webSocket.send(line);
-			if (last === undefined) done();
-			else webSocket.send(last, (error) => done(error));
+			webSocket.send(last, done);
 		},
 		final: (done) => {
 			webSocket.close();
@@ -58,7 +44,7 @@ function streamOf(webSocket: WebSocket): Duplex {
 		},
 	});
 	webSocket.on("message", (data: Buffer) => {
-		if (!stream.push(Buffer.concat([data, Buffer.from(LINE_FEED)]))) webSocket.pause();
+		if (!stream.push(Buffer.concat([data, Buffer.from("\n")]))) webSocket.pause();
 	});
 	webSocket.on("error", (error) => stream.destroy(error));
 	webSocket.on("close", () => {

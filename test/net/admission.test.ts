@@ -2,7 +2,7 @@
 import type { Duplex } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { FIRST_WORD_MS, type TransportLimits } from "../../src/net/limits.ts";
+import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "../../src/net/limits.ts";
 import { type Station, Stations } from "./station.ts";
 
 const LIMIT = 16;
@@ -10,8 +10,8 @@ const ANY = Number.MAX_SAFE_INTEGER;
 const SLOTS = {
 	linkLimit: LIMIT,
 	linksKeptForDials: 0,
-	linksEachSource: 4,
-	linksEachNetwork: 8,
+	linksPerSource: 4,
+	linksPerNetwork: 8,
 	silentLinkLimit: LIMIT,
 	inboundPerSecond: ANY,
 };
@@ -140,7 +140,7 @@ describe("links that others open", () => {
 		const all = await door();
 		all.connectAll(strangers(LIMIT - 1));
 		const link = all.connect("203.0.113.9", true);
-		nowMs += FIRST_WORD_MS;
+		nowMs += FIRST_MESSAGE_GRACE_MS;
 		expect(all.closedFor("192.0.2.1")).toEqual([link]);
 	});
 
@@ -198,8 +198,8 @@ describe("links that others open", () => {
 describe("connections", () => {
 	const limits = {
 		linkLimit: ANY,
-		linksEachSource: ANY,
-		linksEachNetwork: ANY,
+		linksPerSource: ANY,
+		linksPerNetwork: ANY,
 		silentLinkLimit: ANY,
 		inboundPerSecond: 5,
 		bannedHostsLimit: 3,

@@ -2,11 +2,11 @@
 import type { Duplex } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
-	LASTING_READ_PAUSE,
+	FLOOD_PAUSE_FACTOR,
 	LINES_BETWEEN_CLOCK_READS,
-	LITTLE_FOR_MS,
+	LIGHT_WINDOW_MS,
 	READ_BURST_MS,
-	READ_PAUSE,
+	PAUSE_FACTOR,
 	READ_SLICE_MS,
 	READ_TURN_MS,
 } from "../../src/net/read-scheduler.ts";
@@ -82,7 +82,7 @@ describe("a transport", () => {
 		little.tookMs = firstTookMs;
 		little.stream.push(LINE);
 		while (little.lines === 0) await nextTurn();
-		pass(2 * LITTLE_FOR_MS);
+		pass(2 * LIGHT_WINDOW_MS);
 		const floods = endless(100);
 		while (floods.some(({ lines }) => lines === 0)) await nextTurn();
 		for (let message = 1; message <= 20; message++) {
@@ -97,16 +97,16 @@ describe("a transport", () => {
 
 	it("does not treat an endless stream of single bytes as little data", async () => {
 		const drops = connect();
-		pass(2 * LITTLE_FOR_MS);
+		pass(2 * LIGHT_WINDOW_MS);
 		endless(100);
 		let readAtOnce = 0;
-		for (let drop = 0; drop < LITTLE_FOR_MS; drop++) {
+		for (let drop = 0; drop < LIGHT_WINDOW_MS; drop++) {
 			drops.stream.push("x");
 			await new Promise<void>((resolve) => process.nextTick(resolve));
 			if (drops.stream.readableLength === 0) readAtOnce++;
 			await nextTurn();
 		}
-		expect(readAtOnce).toBeLessThan(LITTLE_FOR_MS / 5);
+		expect(readAtOnce).toBeLessThan(LIGHT_WINDOW_MS / 5);
 	});
 
 	it("gives equal time to all peers that never stop", async () => {
@@ -125,9 +125,9 @@ describe("a transport", () => {
 		};
 		const lastingAtMs = nowMs + 5_000;
 		const isLasting = (): boolean => nowMs >= lastingAtMs;
-		expect(await shareOver(READ_BURST_MS / 2)).toBeCloseTo(1 / (1 + READ_PAUSE), 1);
+		expect(await shareOver(READ_BURST_MS / 2)).toBeCloseTo(1 / (1 + PAUSE_FACTOR), 1);
 		while (!isLasting()) await nextTurn();
-		expect(await shareOver(READ_BURST_MS / 10)).toBeCloseTo(1 / (1 + LASTING_READ_PAUSE), 1);
+		expect(await shareOver(READ_BURST_MS / 10)).toBeCloseTo(1 / (1 + FLOOD_PAUSE_FACTOR), 1);
 	});
 
 	it("also counts the processor time that other threads need for the messages", async () => {
@@ -136,6 +136,6 @@ describe("a transport", () => {
 		while (timeOf(floods) < 2 * READ_BURST_MS) await nextTurn();
 		const [startMs, before] = [nowMs, timeOf(floods)];
 		while (timeOf(floods) < 2.2 * READ_BURST_MS) await nextTurn();
-		expect((nowMs - startMs) / (timeOf(floods) - before)).toBeCloseTo(1 + 3 * LASTING_READ_PAUSE, -1);
+		expect((nowMs - startMs) / (timeOf(floods) - before)).toBeCloseTo(1 + 3 * FLOOD_PAUSE_FACTOR, -1);
 	});
 });

@@ -188,7 +188,7 @@ describe("connections", () => {
 	});
 
 	it("from one address are limited", async () => {
-		const station = await stations.listening({ loopbackExempt: false, linksEachSource: 2, inboundPerSecond: 1_000 });
+		const station = await stations.listening({ loopbackExempt: false, linksPerSource: 2, inboundPerSecond: 1_000 });
 		const sockets = [await plainSocket(station.port), await plainSocket(station.port), await plainSocket(station.port)];
 		await station.until(() => station.refused.length === 1);
 		expect(station.refused).toEqual([{ host: "127.0.0.1", reason: "too many links of one address" }]);

@@ -19,7 +19,7 @@ it("bytes: untrusted links have shorter lines than peers, these fit into a link'
 	expect(limits.DEFAULT_LIMITS.totalQueueLimitBytes).toBeLessThan(limits.LINK_LIMIT * limits.DEFAULT_LIMITS.linkQueueLimitBytes);
 });
 
-it("bytes: a message with two signed blocks fits into a line", () => {
+it("bytes: a message with two batches fits into a line", () => {
 	expect(2 * MAX_BATCH_BYTES + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
 });
 
@@ -38,11 +38,11 @@ it("links: incoming and outgoing connections leave room for each other", () => {
 	expect(limits.DEFAULT_LIMITS.linksKeptForDials).toBeLessThanOrEqual(limits.LINK_LIMIT / 2);
 	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(limits.LINK_LIMIT - limits.DEFAULT_LIMITS.linksKeptForDials);
 	// Neither one source nor a few networks can take all connections.
-	expect(limits.DEFAULT_LIMITS.linksEachSource).toBeLessThan(limits.DEFAULT_LIMITS.linksEachNetwork);
-	expect(3 * limits.DEFAULT_LIMITS.linksEachNetwork).toBeLessThan(limits.LINK_LIMIT - limits.DEFAULT_LIMITS.linksKeptForDials);
+	expect(limits.DEFAULT_LIMITS.linksPerSource).toBeLessThan(limits.DEFAULT_LIMITS.linksPerNetwork);
+	expect(3 * limits.DEFAULT_LIMITS.linksPerNetwork).toBeLessThan(limits.LINK_LIMIT - limits.DEFAULT_LIMITS.linksKeptForDials);
 	expect(limits.DEFAULT_LIMITS.inboundPerSecond).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.silentLinkLimit);
 	// All sources that can connect within a second are remembered. Otherwise a source could reset its limit by opening connections from many others.
-	expect(limits.SOURCES_REMEMBERED).toBeGreaterThan(limits.LINK_LIMIT);
+	expect(limits.MAX_RATE_LIMITED_SOURCES).toBeGreaterThan(limits.LINK_LIMIT);
 });
 
 it("times: closing a link takes less than the timeout for stalled links, and a slice is shorter than a turn", () => {

@@ -1,12 +1,11 @@
-// What a relay forwards and what it refuses, with callers that may send anything. Uses a separate DHT on loopback.
+// What a relay forwards and what it refuses, with clients that may send anything. Uses a separate DHT on loopback.
 import { randomBytes } from "node:crypto";
 import { type EventEmitter, once } from "node:events";
 import type HyperDHT from "hyperdht";
 import type { RawStream, SecretStream } from "hyperdht";
 import { afterAll, expect, test } from "vitest";
 import { loadDht } from "../../src/net/swarm/dht.ts";
-import { Relay } from "../../src/net/swarm/relay.ts";
-import { RELAY_TOPIC } from "../../src/net/swarm/relay.ts";
+import { Relay, RELAY_TOPIC } from "../../src/net/swarm/relay.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
 
@@ -25,7 +24,7 @@ declare module "hyperdht" {
 }
 
 declare module "blind-relay" {
-	/** A caller that speaks the same protocol as hyperdht. */
+	/** A client that speaks the same protocol as hyperdht. */
 	export class Client {
 		static from(stream: SecretStream, options: { readonly id: Buffer }): Client;
 		/** Emits "data" with the id of the relay's stream when the other end has connected as well. */
@@ -39,7 +38,7 @@ const host = "127.0.0.1";
 const nodes: HyperDHT[] = [];
 afterAll(() => Promise.all(nodes.map((node) => node.destroy({ force: true }))));
 
-const LIMITS = { callers: 16, callersEachSource: 6, bytesAtOnce: 200_000, bytesASecond: 10_000 };
+const LIMITS = { clients: 16, clientsPerSource: 6, burstBytes: 200_000, bytesPerSecond: 10_000 };
 
 /** A relay, and a node that knows its address. */
 async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer }> {
@@ -51,7 +50,7 @@ async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer 
 	nodes.push(table, other, node);
 	await other.fullyBootstrapped();
 	const relay = new Relay(Dht!, () => {}, LIMITS);
-	await relay.offer(other);
+	await relay.announce(other);
 	for await (const { peers } of node.lookup(RELAY_TOPIC)) for (const { publicKey } of peers) return { relay, node, key: publicKey };
 	throw new Error("nobody relays");
 }
@@ -62,14 +61,14 @@ async function call(node: HyperDHT, key: Buffer): Promise<SecretStream> {
 	return stream;
 }
 
-/** Connects two callers, and returns both ends of their stream. */
-async function pair(node: HyperDHT, callers: readonly [SecretStream, SecretStream]): Promise<[RawStream, RawStream]> {
+/** Connects two clients, and returns both ends of their stream. */
+async function pair(node: HyperDHT, clients: readonly [SecretStream, SecretStream]): Promise<[RawStream, RawStream]> {
 	const { Client } = await import("blind-relay");
 	const token = randomBytes(32);
-	const ends = callers.map(async (caller, end) => {
+	const ends = clients.map(async (client, end) => {
 		const stream = node.createRawStream({}).on("error", () => {});
-		const [id] = await once(Client.from(caller, { id: caller.publicKey }).pair(end === 0, token, stream), "data");
-		const { socket, remotePort, remoteHost } = caller.rawStream;
+		const [id] = await once(Client.from(client, { id: client.publicKey }).pair(end === 0, token, stream), "data");
+		const { socket, remotePort, remoteHost } = client.rawStream;
 		stream.connect(socket, id, remotePort, remoteHost);
 		// The relay learns its own address only then.
 		stream.write(Buffer.from("here"));
@@ -82,34 +81,34 @@ test.skipIf(Dht === null)(
 	"if pairs send too much, the busiest one is disconnected and new ones are refused, while others stay",
 	async () => {
 		const { relay, node, key } = await openRelay();
-		const callers = [await call(node, key), await call(node, key), await call(node, key), await call(node, key)] as const;
-		const quiet = await pair(node, [callers[0], callers[1]]);
-		const loud = await pair(node, [callers[2], callers[3]]);
-		let heard = "";
-		quiet[1].on("data", (chunk: Buffer) => (heard += String(chunk)));
-		const says = async (text: string): Promise<void> => {
+		const clients = [await call(node, key), await call(node, key), await call(node, key), await call(node, key)] as const;
+		const quiet = await pair(node, [clients[0], clients[1]]);
+		const loud = await pair(node, [clients[2], clients[3]]);
+		let received = "";
+		quiet[1].on("data", (chunk: Buffer) => (received += String(chunk)));
+		const send = async (text: string): Promise<void> => {
 			quiet[0].write(Buffer.from(text));
-			await until(`it hears "${text}"`, () => heard.includes(text));
+			await until(`it hears "${text}"`, () => received.includes(text));
 		};
-		await says("before");
+		await send("before");
 		await until("the busiest is gone", () => {
 			loud[0].write(Buffer.alloc(50_000));
-			return callers[2].destroyed;
+			return clients[2].destroyed;
 		});
-		await says("after");
+		await send("after");
 		const late = await call(node, key);
 		await until("nobody new comes in", () => late.destroyed);
 		expect(relay.stats.pairs).toBe(2);
-		expect(relay.stats.bytes).toBeGreaterThan(LIMITS.bytesAtOnce);
+		expect(relay.stats.bytes).toBeGreaterThan(LIMITS.burstBytes);
 	},
 );
 
 test.skipIf(Dht === null)(
-	"of a crowd from one address some are turned away, and who says more than whom he belongs with is hung up on",
+	"the clients from one address are limited, and a client that sends more than a pairing request is disconnected",
 	async () => {
 		const { node, key } = await openRelay();
-		const crowd = await Promise.all(Array.from({ length: LIMITS.callersEachSource + 2 }, () => call(node, key)));
-		await until("there are as many as may be", () => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.callersEachSource);
+		const crowd = await Promise.all(Array.from({ length: LIMITS.clientsPerSource + 2 }, () => call(node, key)));
+		await until("there are as many as may be", () => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource);
 		const loud = crowd.find(({ destroyed }) => !destroyed)!;
 		loud.write(Buffer.alloc(300));
 		await until("it is gone", () => loud.destroyed);

@@ -22,12 +22,12 @@ test.skipIf(Dht === null)(
 	async () => {
 		const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
 		const bootstrap = [{ host, port }];
-		const closeTable = await openDht({ package: Dht!, host, port });
-		const told = { onRelaying: null, links: { least: 8, most: 16 }, onFound: ignored, onTable: ignored, onNobody: ignored };
+		const closeDht = await openDht({ package: Dht!, host, port });
+		const callbacks = { onRelaying: null, links: { least: 8, most: 16 }, onFound: ignored, onTable: ignored, onNobody: ignored };
 		const events = { connected: ignored, refused: ignored, dialFailed: ignored };
 		const swarm = new Swarm(
-			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...told },
-			{ ...events, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
+			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
+			{ ...events, limits: DEFAULT_LIMITS, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
 		);
 		swarm.join();
 		const caller = new Dht!({ host, bootstrap });
@@ -45,7 +45,7 @@ test.skipIf(Dht === null)(
 		expect(await call()).toBe("hung up on");
 		await swarm.close();
 		await caller.destroy({ force: true });
-		await closeTable();
+		await closeDht();
 	},
 );
 
@@ -110,6 +110,7 @@ test("a node that only a relay can reach is dialled through one again after its 
 			connected: ({ stream }) => ended.resolve(stream),
 			dialFailed: () => ended.resolve(null),
 			refused: ignored,
+			limits: DEFAULT_LIMITS,
 			gate: new ConnectionGate(DEFAULT_LIMITS),
 			networkKey: undefined,
 		},

@@ -7,6 +7,7 @@ import { networkInterfaces } from "node:os";
 import type HyperDHT from "hyperdht";
 import type { DhtPackage } from "hyperdht";
 import { isLoopback } from "../../common/address.ts";
+import { attempt } from "../../common/attempt.ts";
 import { Relay } from "./relay.ts";
 
 /** The package hyperdht is missing or does not run on this machine. The message says what to do. */
@@ -18,12 +19,8 @@ export class MissingPackageError extends Error {
 export async function loadDht(): Promise<DhtPackage> {
 	try {
 		const { default: Dht } = await import("hyperdht");
-		try {
-			networkInterfaces();
-		} catch {
-			// Android and some settings of systemd forbid listing the interfaces.
-			doWithoutInterfaces();
-		}
+		// Android and some systemd settings forbid listing the network interfaces.
+		if (attempt(networkInterfaces, null) === null) stubNetworkInterfaces();
 		return Dht;
 	} catch (error) {
 		const { code = "", message } = error as NodeJS.ErrnoException;
@@ -33,18 +30,18 @@ export async function loadDht(): Promise<DhtPackage> {
 	}
 }
 
-/** Without a list of interfaces the package would end the process. This makes it use an empty list. */
-function doWithoutInterfaces(): void {
-	const inHyperdht = createRequire(createRequire(import.meta.url).resolve("hyperdht"));
-	const Udx: { readonly prototype: object } = createRequire(inHyperdht.resolve("dht-rpc"))("udx-native");
-	const none = Object.assign(new EventEmitter(), { interfaces: [], destroy: () => {} });
-	Object.assign(Udx.prototype, { networkInterfaces: () => [], watchNetworkInterfaces: () => none });
-	process.stderr.write("this system does not tell its own addresses: nodes behind the same router may not reach each other\n");
+/** hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches it to see an empty list. */
+function stubNetworkInterfaces(): void {
+	const requireInHyperdht = createRequire(createRequire(import.meta.url).resolve("hyperdht"));
+	const Udx: { readonly prototype: object } = createRequire(requireInHyperdht.resolve("dht-rpc"))("udx-native");
+	const idleWatcher = Object.assign(new EventEmitter(), { interfaces: [], destroy: () => {} });
+	Object.assign(Udx.prototype, { networkInterfaces: () => [], watchNetworkInterfaces: () => idleWatcher });
+	process.stderr.write("this system does not allow listing its network addresses: nodes behind the same router may not reach each other\n");
 }
 
-/** A node needs at least three others that report its port as they see it, to learn how its router maps ports. */
-const NODES = 4;
-const RELAY_OFFERED_EVERY_MS = 600_000;
+/** The size of a private DHT. To learn how its router maps ports, a node needs at least three others to report which port they see. */
+const NODE_COUNT = 4;
+const RELAY_ANNOUNCE_INTERVAL_MS = 600_000;
 
 interface DhtOptions {
 	readonly package: DhtPackage;
@@ -56,32 +53,32 @@ interface DhtOptions {
 
 /** Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken. */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
-	const bound = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
-	for (let index = 0; index < NODES; index++) await tryPort(port + index, bound);
+	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
+	for (let index = 0; index < NODE_COUNT; index++) await assertPortIsFree(port + index, bindAddress);
 	const nodes: HyperDHT[] = [];
-	for (let index = 0; index < NODES; index++) {
+	for (let index = 0; index < NODE_COUNT; index++) {
 		const bootstrap = index === 0 ? [] : [{ host, port }];
-		const node = Dht.bootstrapper(port + index, host, { host: bound, bootstrap });
+		const node = Dht.bootstrapper(port + index, host, { host: bindAddress, bootstrap });
 		nodes.push(node);
 		await node.fullyBootstrapped();
 	}
 	const relay = new Relay(Dht, () => {});
-	const offer = (): Promise<void> => relay.offer(nodes[0]!);
-	await offer();
-	const offering = setInterval(() => void offer(), RELAY_OFFERED_EVERY_MS);
+	await relay.announce(nodes[0]!);
+	const timer = setInterval(() => void relay.announce(nodes[0]!), RELAY_ANNOUNCE_INTERVAL_MS);
 	return async () => {
-		clearInterval(offering);
+		clearInterval(timer);
 		await Promise.all(nodes.map((node) => node.destroy({ force: true })));
 	};
 }
 
-/** Rejects if the port is taken. The package itself would not report that. */
-async function tryPort(port: number, address: string): Promise<void> {
+/** hyperdht itself would not report a port that is in use. */
+async function assertPortIsFree(port: number, address: string): Promise<void> {
 	const socket = createSocket("udp4").bind({ port, address, exclusive: true });
 	await once(socket, "listening");
 	await once(socket.close(), "close");
 }
 
+/** Describes the ports that openDht() uses, such as "49737 to 49740". */
 export function portsFrom(port: number): string {
-	return `${port} to ${port + NODES - 1}`;
+	return `${port} to ${port + NODE_COUNT - 1}`;
 }

@@ -1,5 +1,6 @@
-// Relays connections between two nodes whose routers let neither reach the other, for all networks that use the same DHT. The relayed data is encrypted end
-// to end. The number of connections and their traffic are limited.
+// A relay forwards traffic between two nodes that cannot reach each other through their routers, like a TURN server. Both connect to the relay as clients
+// and form a pair; the package blind-relay does the forwarding, and the data stays encrypted end to end. This file announces the relay in the DHT, where
+// nodes of any network can find it, and limits its clients and traffic.
 import { createHmac } from "node:crypto";
 import type HyperDHT from "hyperdht";
 import type { DhtPackage, DhtServer, KeyPair, RawStream, SecretStream } from "hyperdht";
@@ -8,120 +9,114 @@ import { sourceOf } from "../../common/address.ts";
 /** The DHT topic under which all networks find relays: a node that needs one has no peer of its own network to ask. */
 export const RELAY_TOPIC = createHmac("sha256", "").update("gimps-node relay 1").digest();
 
-/** 64 idle pairs cause 12 KB a second. The limit allows five gigabytes a day. */
 const LIMITS = {
-	/** Connections to relayed nodes. A pair needs two for as long as it is relayed. */
-	callers: 128,
-	callersEachSource: 32,
-	/** Bytes that all pairs may transfer at once, as for an initial sync, and afterwards each second. */
-	bytesAtOnce: 256 * 2 ** 20,
-	bytesASecond: 64 * 2 ** 10,
+	/** A pair needs two client connections for as long as it is relayed. */
+	clients: 128,
+	clientsPerSource: 32,
+	/** A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5 GB a day, and 64 idle pairs need 12 KB a second. */
+	burstBytes: 256 * 2 ** 20,
+	bytesPerSecond: 64 * 2 ** 10,
 };
-/** A relayed node only sends a request that names its partner. */
-const REQUEST_BYTES = 256;
-const COUNT_EVERY_MS = 1_000;
-/** If all places are taken, the oldest is freed this often: a new node may have no other link, while the oldest has found others by now. */
-const FREE_EVERY_MS = 60_000;
+/** All that a client sends on its own connection is one pairing request. The relayed data travels in a separate stream. */
+const MAX_REQUEST_BYTES = 256;
+const ACCOUNTING_INTERVAL_MS = 1_000;
+/** A full relay drops its oldest client this often: that node has probably found other peers by now, whereas a new node may have none. */
+const EVICTION_INTERVAL_MS = 60_000;
 
 export class Relay {
 	/** Totals since the start. */
 	readonly stats = { pairs: 0, bytes: 0 };
 	readonly #keyPair: KeyPair;
-	readonly #onFirst: () => void;
+	readonly #onFirstPair: () => void;
 	readonly #limits: Readonly<typeof LIMITS>;
-	/** The connections with their sources, the oldest first. */
-	readonly #callers = new Map<SecretStream, string>();
-	/** The sender of each relayed stream, and how many of its bytes were counted. */
-	readonly #carried = new Map<RawStream, { readonly caller: SecretStream; counted: number }>();
-	#place: { readonly dht: HyperDHT; readonly server: DhtServer } | undefined;
-	#freedAt = Number.NEGATIVE_INFINITY;
+	/** The source (IP address) of each client, the oldest client first. */
+	readonly #clients = new Map<SecretStream, string>();
+	/** The sender of each relayed stream, and how many of its bytes have been counted. */
+	readonly #streams = new Map<RawStream, { readonly client: SecretStream; countedBytes: number }>();
+	#listener: { readonly dht: HyperDHT; readonly server: DhtServer } | undefined;
+	#evictedAtMs = -Infinity;
 	#bytesLeft: number;
 
-	/** onFirst: called once, when the first pair is relayed. */
-	constructor(Dht: DhtPackage, onFirst: () => void, limits = LIMITS) {
+	constructor(Dht: DhtPackage, onFirstPair: () => void, limits = LIMITS) {
 		this.#keyPair = Dht.keyPair();
-		this.#onFirst = onFirst;
+		this.#onFirstPair = onFirstPair;
 		this.#limits = limits;
-		this.#bytesLeft = limits.bytesAtOnce;
+		this.#bytesLeft = limits.burstBytes;
 	}
 
-	/**
-	 * Announces the relay in the DHT. Call it every ten minutes, or the DHT forgets it. dht must be a node that everybody can reach; when it ends, so do
-	 * the relayed connections.
-	 */
-	async offer(dht: HyperDHT): Promise<void> {
-		if (this.#place?.dht !== dht) this.#place = { dht, server: await this.#open(dht) };
+	/** Starts the relay on this DHT node, which must be publicly reachable, and announces it. Call it every ten minutes, or the DHT forgets the relay. */
+	async announce(dht: HyperDHT): Promise<void> {
+		if (this.#listener?.dht !== dht) this.#listener = { dht, server: await this.#listen(dht) };
 		if (dht.destroyed) return;
-		const query = dht.announce(RELAY_TOPIC, this.#keyPair, this.#place.server.relayAddresses);
-		// If too few nodes answer, the next announcement repeats it.
+		const query = dht.announce(RELAY_TOPIC, this.#keyPair, this.#listener.server.relayAddresses);
+		// If too few nodes answer, the next call tries again.
 		await query.finished().catch(() => {});
 	}
 
-	/** Removes the announcement. */
-	async leave(): Promise<void> {
-		await Promise.allSettled([this.#place?.server.close(), this.#place?.dht.unannounce(RELAY_TOPIC, this.#keyPair)]);
+	async unannounce(): Promise<void> {
+		await Promise.allSettled([this.#listener?.server.close(), this.#listener?.dht.unannounce(RELAY_TOPIC, this.#keyPair)]);
 	}
 
-	async #open(dht: HyperDHT): Promise<DhtServer> {
-		const counting = setInterval(() => this.#count(), COUNT_EVERY_MS);
-		dht.once("close", () => clearInterval(counting));
+	async #listen(dht: HyperDHT): Promise<DhtServer> {
+		const timer = setInterval(() => this.#accountTraffic(), ACCOUNTING_INTERVAL_MS);
+		dht.once("close", () => clearInterval(timer));
 		const { Server } = await import("blind-relay");
 		const pairing = new Server({ createStream: (options) => dht.createRawStream({ ...options, framed: true }) });
-		const server = dht.createServer({ firewall: () => false }, (caller) => {
-			caller.on("error", () => {});
-			if (!this.#hasPlaceFor(caller)) return caller.destroy();
-			this.#watch(caller);
+		const server = dht.createServer({ firewall: () => false }, (client) => {
+			client.on("error", () => {});
+			if (!this.#hasRoomFor(client)) return client.destroy();
+			this.#addClient(client);
 			pairing
-				.accept(caller, { id: caller.remotePublicKey })
+				.accept(client, { id: client.remotePublicKey })
 				.on("error", () => {})
 				.on("pair", (isInitiator: boolean, _token: Buffer, stream: RawStream) => {
-					if (isInitiator && this.stats.pairs++ === 0) this.#onFirst();
-					this.#carried.set(stream, { caller, counted: 0 });
-					stream.once("close", () => this.#carried.delete(stream));
+					if (isInitiator && this.stats.pairs++ === 0) this.#onFirstPair();
+					this.#streams.set(stream, { client, countedBytes: 0 });
+					stream.once("close", () => this.#streams.delete(stream));
 				});
 		});
 		await server.listen(this.#keyPair).catch(() => {});
 		return server;
 	}
 
-	#watch(caller: SecretStream): void {
-		this.#callers.set(caller, sourceOf(caller.rawStream.remoteHost));
-		caller.once("close", () => this.#callers.delete(caller));
-		let said = 0;
-		caller.on("data", (chunk: Buffer) => {
-			said += chunk.length;
-			if (said > REQUEST_BYTES) caller.destroy();
+	#addClient(client: SecretStream): void {
+		this.#clients.set(client, sourceOf(client.rawStream.remoteHost));
+		client.once("close", () => this.#clients.delete(client));
+		let requestBytes = 0;
+		client.on("data", (chunk: Buffer) => {
+			requestBytes += chunk.length;
+			if (requestBytes > MAX_REQUEST_BYTES) client.destroy();
 		});
 	}
 
-	#hasPlaceFor({ rawStream }: SecretStream): boolean {
-		const { callers, callersEachSource } = this.#limits;
+	#hasRoomFor({ rawStream }: SecretStream): boolean {
+		const { clients, clientsPerSource } = this.#limits;
 		const source = sourceOf(rawStream.remoteHost);
-		const ofSource = [...this.#callers.values()].filter((other) => other === source).length;
-		return this.#bytesLeft >= 0 && this.#callers.size < callers && ofSource < callersEachSource;
+		const sameSource = [...this.#clients.values()].filter((other) => other === source).length;
+		return this.#bytesLeft >= 0 && this.#clients.size < clients && sameSource < clientsPerSource;
 	}
 
-	/** Counts the traffic. Above the limit it closes the busiest connection, and new ones are refused. */
-	#count(): void {
-		const { bytesAtOnce, bytesASecond } = this.#limits;
-		let [sum, most] = [0, 0];
-		let busiest: SecretStream | undefined;
-		for (const [stream, carried] of this.#carried) {
-			const bytes = stream.bytesReceived - carried.counted;
-			carried.counted += bytes;
-			sum += bytes;
-			if (bytes > most) [most, busiest] = [bytes, carried.caller];
+	/** Updates the token bucket. While it is overdrawn, new clients are refused, and each second above the rate costs the busiest client its connection. */
+	#accountTraffic(): void {
+		const { burstBytes, bytesPerSecond } = this.#limits;
+		let totalBytes = 0;
+		let busiest: { readonly client: SecretStream; readonly bytes: number } | undefined;
+		for (const [stream, entry] of this.#streams) {
+			const bytes = stream.bytesReceived - entry.countedBytes;
+			entry.countedBytes += bytes;
+			totalBytes += bytes;
+			if (bytes > (busiest?.bytes ?? 0)) busiest = { client: entry.client, bytes };
 		}
-		this.stats.bytes += sum;
-		this.#bytesLeft = Math.min(bytesAtOnce, this.#bytesLeft + bytesASecond) - sum;
-		if (this.#bytesLeft < 0 && sum > bytesASecond) busiest?.destroy();
+		this.stats.bytes += totalBytes;
+		this.#bytesLeft = Math.min(burstBytes, this.#bytesLeft + bytesPerSecond) - totalBytes;
+		if (this.#bytesLeft < 0 && totalBytes > bytesPerSecond) busiest?.client.destroy();
 		this.#makeRoom(performance.now());
 	}
 
-	/** Keeps two places free for the next pair. */
+	/** Drops the oldest client if there is no room for another pair. */
 	#makeRoom(now: number): void {
-		if (this.#callers.size < this.#limits.callers - 1 || now - this.#freedAt < FREE_EVERY_MS) return;
-		this.#freedAt = now;
-		this.#callers.keys().next().value?.destroy();
+		if (this.#clients.size < this.#limits.clients - 1 || now - this.#evictedAtMs < EVICTION_INTERVAL_MS) return;
+		this.#evictedAtMs = now;
+		this.#clients.keys().next().value?.destroy();
 	}
 }

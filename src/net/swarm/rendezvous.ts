@@ -1,5 +1,7 @@
-// Announces this node in the DHT under the topic of its network, and looks up the other nodes of that topic. Uses only the given DHT, public or private. Can
-// start again at any time, for example after a change of the network connection.
+// Wraps the package hyperdht for swarm.ts: announces this node in the distributed hash table (DHT) under the topic of its network, looks up the other nodes
+// with that topic, and connects to them by their public keys.
+// Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different port (hyperdht calls it "randomized"). If both nodes are
+// behind one, it is impossible, and they need a relay (relay.ts).
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type HyperDHT from "hyperdht";
@@ -8,14 +10,14 @@ import { isLoopback } from "../../common/address.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
 
-/** If a router maps each connection to another port, hole punching tries some hundred ports at once. It must leave room for other traffic. */
-const PUNCH_EVERY_MS = 10_000;
-/** Nodes of the DHT answer within two seconds. The package gives up a missing one after six, and several in a row may be missing. */
+/** Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for other traffic. */
+const HOLE_PUNCH_INTERVAL_MS = 10_000;
+/** Nodes of the DHT answer within two seconds. hyperdht gives up on a dead node after six, and a search may meet several in a row. */
 const SEARCH_TIMEOUT_MS = 20_000;
-/** Time for removing the announcement when the node stops. The DHT also forgets it by itself. */
-const FAREWELL_MS = 500;
-/** DHT nodes that are remembered for a new start, in case the bootstrap nodes are gone. */
-const NODES_KEPT = 64;
+/** A stopping node does not wait long for its announcement to be removed, because the announcement also expires. */
+const UNANNOUNCE_TIMEOUT_MS = 500;
+/** DHT nodes that are remembered for a restart, in case the bootstrap nodes are gone. */
+const MAX_REMEMBERED_NODES = 64;
 
 export interface RendezvousOptions {
 	readonly package: DhtPackage;
@@ -26,8 +28,8 @@ export interface RendezvousOptions {
 	/** The bootstrap nodes; null: the public ones. */
 	readonly bootstrap: readonly DhtAddress[] | null;
 	/** Whether others can find and dial this node. If not, it also stores nothing for the DHT. */
-	readonly isFound: boolean;
-	/** Relays connections of others if everybody can reach this node; undefined: never. */
+	readonly isDiscoverable: boolean;
+	/** The relay that this node runs for others if it is publicly reachable; undefined: none. */
 	readonly relay: Relay | undefined;
 	/** Whether a node with this address may connect. */
 	readonly admits: (host: string) => boolean;
@@ -43,36 +45,36 @@ export class Rendezvous {
 	#server: DhtServer | undefined;
 	/** Keys of relays. Looked up if this node may need one. */
 	#relays: readonly Buffer[] = [];
-	#isEnded = false;
+	#isClosed = false;
 
 	constructor(options: RendezvousOptions) {
 		this.#options = options;
 	}
 
-	/** Opens new sockets and forgets what the DHT reported about this node. Closes all its connections. */
-	async begin(): Promise<void> {
-		const { package: Dht, bootstrap, seed, isFound, admits, onAccepted } = this.#options;
-		const nodes = this.#dht?.toArray({ limit: NODES_KEPT }) ?? [];
+	/** Joins the DHT with new sockets, at the start or because the machine may have changed networks. Closes all existing DHT connections. */
+	async restart(): Promise<void> {
+		const { package: Dht, bootstrap, seed, isDiscoverable, admits, onAccepted } = this.#options;
+		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
 		await this.#dht?.destroy({ force: true });
-		if (this.#isEnded) return;
+		if (this.#isClosed) return;
 		// If all bootstrap nodes are on this machine, nothing is sent beyond it.
 		const isLocal = bootstrap?.every(({ host }) => isLoopback(host)) === true;
 		const dht = new Dht({
 			seed,
 			nodes,
 			port: FIRST_PORT,
-			randomPunchInterval: PUNCH_EVERY_MS,
+			randomPunchInterval: HOLE_PUNCH_INTERVAL_MS,
 			...(bootstrap === null ? {} : { bootstrap }),
 			...(isLocal ? { host: "127.0.0.1" } : {}),
-			...(isFound ? {} : { ephemeral: true }),
+			...(isDiscoverable ? {} : { ephemeral: true }),
 		});
 		this.#dht = dht;
 		this.#server = undefined;
-		if (!isFound) return;
+		if (!isDiscoverable) return;
 		const relayed = new WeakSet<Buffer>();
 		const firewall: ServerOptions["firewall"] = (key, { relayThrough }, { host }) => {
 			if (relayThrough !== null) relayed.add(key);
-			// A node that others can reach refuses connections through a relay.
+			// Returning true refuses the connection. Only a node behind a symmetric NAT accepts relayed ones.
 			return (relayThrough !== null && !dht.randomized) || !admits(host);
 		};
 		this.#server = dht.createServer({ firewall }, (stream) => onAccepted(stream, relayed.has(stream.remotePublicKey)));
@@ -80,19 +82,19 @@ export class Rendezvous {
 		await this.#server.listen().catch(() => {});
 	}
 
-	/** The keys of other nodes with the same topic, a random selection if there are many. Null if the DHT did not answer. */
+	/** Renews the announcements, and returns the keys of other nodes with the same topic (a random selection if there are many). Null if the DHT did not answer. */
 	async search(): Promise<string[] | null> {
 		const dht = this.#dht;
 		if (dht === undefined) return null;
 		const { topic } = this.#options;
-		const own = dht.defaultKeyPair;
+		const keyPair = dht.defaultKeyPair;
 		this.#server?.refresh();
-		const query = this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, own, this.#server.relayAddresses);
+		const query = this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
-		this.#relays = dht.randomized ? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map(bytesOf) : [];
-		if (dht.remoteAddress() !== null) await this.#options.relay?.offer(dht);
-		return query.successes === 0 ? null : keys.filter((key) => key !== own.publicKey.toString("base64url"));
+		this.#relays = dht.randomized ? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map(decodeKey) : [];
+		if (dht.remoteAddress() !== null) await this.#options.relay?.announce(dht);
+		return query.successes === 0 ? null : keys.filter((key) => key !== keyPair.publicKey.toString("base64url"));
 	}
 
 	get canRelay(): boolean {
@@ -100,27 +102,31 @@ export class Rendezvous {
 	}
 
 	/**
-	 * Connects to a node by its key; undefined while begin() runs. isRelayed: connect through a relay, if canRelay is true. onUnpunchable: called if the node exists,
-	 * but the routers of both ends map each connection to another port, so that hole punching cannot work.
+	 * Connects to a node by its key, directly or, if canRelay is true and isRelayed is set, through a relay. Returns undefined before the first restart().
+	 * onUnpunchable is called if the node exists but both ends are behind a symmetric NAT.
 	 */
 	connect(key: string, isRelayed: boolean, onUnpunchable: () => void): SecretStream | undefined {
 		let isPunching = false;
 		const direct = { holepunch: () => (isPunching = true) };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
-		const stream = this.#dht?.connect(bytesOf(key), isRelayed ? relayed : direct);
+		const stream = this.#dht?.connect(decodeKey(key), isRelayed ? relayed : direct);
 		stream?.on("error", ({ code }: NodeJS.ErrnoException) => {
 			if (code === "HOLEPUNCH_ABORTED" && !isPunching) onUnpunchable();
 		});
 		return stream;
 	}
 
-	async end(): Promise<void> {
-		this.#isEnded = true;
+	async close(): Promise<void> {
+		this.#isClosed = true;
 		const dht = this.#dht;
 		if (dht === undefined) return;
 		const { relay, topic } = this.#options;
-		const farewell = Promise.allSettled([this.#server?.close(), this.#server && dht.unannounce(topic, dht.defaultKeyPair), relay?.leave()]);
-		await Promise.race([farewell, sleep(FAREWELL_MS, undefined, { ref: false })]);
+		const unannounced = Promise.allSettled([
+			this.#server?.close(),
+			this.#server && dht.unannounce(topic, dht.defaultKeyPair),
+			relay?.unannounce(),
+		]);
+		await Promise.race([unannounced, sleep(UNANNOUNCE_TIMEOUT_MS, undefined, { ref: false })]);
 		await dht.destroy({ force: true });
 	}
 }
@@ -137,7 +143,7 @@ async function keysFoundBy(query: Query): Promise<string[]> {
 	return [...keys];
 }
 
-function bytesOf(key: string): Buffer {
+function decodeKey(key: string): Buffer {
 	return Buffer.from(key, "base64url");
 }
 

@@ -1,18 +1,17 @@
-// When to search the DHT for other nodes: every few seconds at first while links are missing, then less and less often, and rarely otherwise.
+// How long a node waits between searches of the DHT for other nodes: exponential backoff while it has too few links, and a long interval once it has enough.
 
-/** The pause while the DHT does not answer: the network connection may return at any moment. */
-const UNANSWERED_MS = 3_000;
-const LACKING_LEAST_MS = 8_000;
-const LACKING_MOST_MS = 300_000;
-/** The pause while the node has enough links. A search also announces the node, which the DHT forgets after twice this time. */
-const CONTENT_MS = 600_000;
+/** The interval while the DHT does not answer. It is short because the internet connection may return at any moment. */
+const OFFLINE_INTERVAL_MS = 3_000;
+const MIN_BACKOFF_MS = 8_000;
+const MAX_BACKOFF_MS = 300_000;
+/** The interval with enough links. A search also renews the node's announcement, which the DHT forgets after twice this time. */
+const REFRESH_INTERVAL_MS = 600_000;
 
-/**
- * Returns the time until the next search, which is random so that nodes do not search in step. searches: the number of searches since links are missing; null if
- * there are enough.
- */
-export function pauseAfterSearch(answers: boolean, searches: number | null, random: () => number): number {
-	const lackingMs = Math.min(LACKING_LEAST_MS * 2 ** ((searches ?? 1) - 1), LACKING_MOST_MS);
-	const mostMs = !answers ? UNANSWERED_MS : searches === null ? CONTENT_MS : lackingMs;
-	return mostMs * (0.75 + random() / 4);
+/** searches: how many searches the node has made since it has had too few links; null if it has enough. */
+export function pauseAfterSearch(didDhtAnswer: boolean, searches: number | null, random: () => number): number {
+	// The jitter keeps nodes from searching in step.
+	const jitter = 0.75 + random() / 4;
+	if (!didDhtAnswer) return jitter * OFFLINE_INTERVAL_MS;
+	if (searches === null) return jitter * REFRESH_INTERVAL_MS;
+	return jitter * Math.min(MIN_BACKOFF_MS * 2 ** (searches - 1), MAX_BACKOFF_MS);
 }

@@ -1,96 +1,90 @@
-// Connections over the internet (--join): nodes of the same network find each other in a distributed hash table (DHT), and connect through their routers by
-// UDP hole punching. The other end of each connection has proved its key. Reports the addresses that it finds, and dials only on request.
+// The internet side of the transport (--join). Nodes of the same network find each other in a distributed hash table (DHT), and connect through their
+// routers by UDP hole punching. This class searches the DHT periodically, reports the addresses that it finds, dials them when asked to, and hands finished
+// connections to transport.ts, which makes them links. rendezvous.ts does the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
 import { addressOfKey, formatAddress, keyIn, parseHost } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { PendingConnections } from "../admission.ts";
-import { DEFAULT_LIMITS, READ_AHEAD_BYTES } from "../limits.ts";
+import { READ_AHEAD_BYTES } from "../limits.ts";
 import { checkNetworkKey, type Direction } from "../handshake.ts";
-import type { NetworkKey } from "../network-key.ts";
-import type { Connection } from "../link.ts";
-import type { ConnectionSourceEvents } from "../tcp.ts";
+import type { ConnectorDependencies } from "../tcp.ts";
 import { Relay } from "./relay.ts";
 import { Rendezvous, type RendezvousOptions, topicOf } from "./rendezvous.ts";
 import { pauseAfterSearch } from "./search-schedule.ts";
 
-/** By then hole punching has succeeded 19 times in 20 through a router that maps each connection to another port. */
+/** Within this time, hole punching succeeds 19 times in 20 even through a router that maps each connection to a different port. */
 const DIAL_TIMEOUT_MS = 15_000;
 /** A node that loses links searches again after a random part of this time, since many may lose theirs at the same moment. */
-const SEARCH_SOON_MS = 2_000;
-/** Searches without a result before the user is told, about 20 s: nodes that start together have found each other by then. */
-const NOBODY_AFTER = 3;
-/** The most nodes that are remembered as reachable only through a relay. */
-const UNPUNCHABLE_KEPT = 256;
-/** If a node has all its links, a new one may replace another one only this often, so that a crowd does not replace all of them. */
-const REPLACE_EVERY_MS = 2_000;
+const MAX_SEARCH_JITTER_MS = 2_000;
+/** The user is warned after this many searches without a result, about 20 s: nodes that start together have found each other by then. */
+const SEARCHES_BEFORE_WARNING = 3;
+const MAX_UNPUNCHABLE_KEYS = 256;
+/** A node with its maximum of links accepts another only this often. The new link displaces an old one, and a flood must not displace them all. */
+const REPLACE_INTERVAL_MS = 2_000;
 
 export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap"> {
+	/** The name of the network. */
 	readonly name: string;
 	/** With fewer links than `least` the node searches often, and uses relays. With `most` it accepts few new ones. */
 	readonly links: { readonly least: number; readonly most: number };
 	/** For a metered connection: others cannot find this node. */
 	readonly isQuiet: boolean;
-	/** Called when the node relays data for others for the first time, which it does if everybody can reach it. Null: never relay. */
+	/** Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null: never relay. */
 	readonly onRelaying: (() => void) | null;
-	/** Called after each search with the addresses of other nodes, which dial() accepts. isBack: before it the DHT did not answer, or all links were lost. */
+	/** Called after each search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
-	/** Called after the first search, and whenever the DHT starts or stops to answer. */
+	/** Called after the first search, and whenever the DHT starts or stops answering. */
 	readonly onTable: (answers: boolean) => void;
 	/** Called if the DHT answers but knows no other node of this network for a while, and nobody connects. */
 	readonly onNobody: () => void;
 }
 
-interface SwarmDependencies extends ConnectionSourceEvents {
-	readonly networkKey: NetworkKey | undefined;
-}
-
 export class Swarm {
 	readonly relay: Relay | undefined;
 	readonly #options: SwarmOptions;
-	readonly #dependencies: SwarmDependencies;
+	readonly #dependencies: ConnectorDependencies;
 	readonly #rendezvous: Rendezvous;
 	/** Connections that are not links yet. */
 	readonly #connecting = new Map<SecretStream, Direction>();
-	/** The accepted ones that have not proved the network key. Their number is limited. */
-	readonly #unproved = new PendingConnections<SecretStream>(DEFAULT_LIMITS.silentLinkLimit, Math.random);
-	/** Nodes that this one can reach only through a relay. */
+	/** The inbound ones among them that have not proved the network key yet. */
+	readonly #unproved: PendingConnections<SecretStream>;
+	/** The keys of nodes that this node can reach only through a relay. */
 	readonly #unpunchable = new Set<string>();
-	/** The number of open links. */
-	#links = 0;
+	#linkCount = 0;
 	/** When an accepted link last replaced another one. */
-	#replacedAt = Number.NEGATIVE_INFINITY;
+	#replacedAtMs = -Infinity;
 	/** Searches that the DHT has answered since the start, or since the node lost links that it needs. */
 	#searches = 0;
 	#timer: NodeJS.Timeout | undefined;
 	#searching: Promise<void> | undefined;
 	/** When to search next; infinity during a search. */
-	#searchAtMs = Number.POSITIVE_INFINITY;
+	#searchAtMs = Infinity;
 	/** True at the start, when all links are lost, and while the DHT does not answer: the machine may have moved to another network. */
 	#isOffline = true;
 	#doesDhtAnswer: boolean | undefined;
 	#isStopped = false;
 
-	constructor(options: SwarmOptions, dependencies: SwarmDependencies) {
+	constructor(options: SwarmOptions, dependencies: ConnectorDependencies) {
 		this.#options = options;
 		this.#dependencies = dependencies;
+		this.#unproved = new PendingConnections(dependencies.limits.silentLinkLimit, Math.random);
 		this.relay = options.onRelaying === null ? undefined : new Relay(options.package, options.onRelaying);
 		this.#rendezvous = new Rendezvous({
 			...options,
 			relay: this.relay,
 			topic: topicOf(options.name, dependencies.networkKey),
-			isFound: !options.isQuiet,
+			isDiscoverable: !options.isQuiet,
 			admits: (host) => this.#admits(host),
-			onAccepted: (stream, isRelayed) => this.#accepted(stream, isRelayed),
+			onAccepted: (stream, isRelayed) => this.#onAccepted(stream, isRelayed),
 		});
 	}
 
-	/** Connections in both directions that may still become links. */
-	get size(): number {
+	get pendingCount(): number {
 		return this.#connecting.size;
 	}
 
-	get dialling(): number {
+	get dialCount(): number {
 		return [...this.#connecting.values()].filter((direction) => direction === "dialled").length;
 	}
 
@@ -99,56 +93,57 @@ export class Swarm {
 		this.#searching = this.#search();
 	}
 
+	/** The first step of shutting down: no more searches or new connections. */
 	stop(): void {
 		this.#isStopped = true;
 		clearTimeout(this.#timer);
 		for (const stream of this.#connecting.keys()) stream.destroy();
 	}
 
-	/** Call it when all links are closed. */
+	/** The second step, once all links are closed: leaves the DHT. */
 	async close(): Promise<void> {
-		await this.#rendezvous.end();
+		await this.#rendezvous.close();
 		await this.#searching;
 	}
 
 	async #search(): Promise<void> {
-		this.#searchAtMs = Number.POSITIVE_INFINITY;
-		if (this.#isOffline && this.#links === 0) await this.#rendezvous.begin();
+		this.#searchAtMs = Infinity;
+		if (this.#isOffline && this.#linkCount === 0) await this.#rendezvous.restart();
 		const keys = this.#isStopped ? null : await this.#rendezvous.search();
 		if (this.#isStopped) return;
-		const answers = keys !== null;
-		if (answers !== this.#doesDhtAnswer) this.#options.onTable(answers);
-		this.#doesDhtAnswer = answers;
-		if (answers) this.#searches++;
-		this.#searchIn(pauseAfterSearch(answers, this.#isLacking ? this.#searches : null, Math.random));
-		if (answers) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
-		this.#isOffline = !answers;
+		const didAnswer = keys !== null;
+		if (didAnswer !== this.#doesDhtAnswer) this.#options.onTable(didAnswer);
+		this.#doesDhtAnswer = didAnswer;
+		if (didAnswer) this.#searches++;
+		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
+		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
+		this.#isOffline = !didAnswer;
 		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such a link is not alone.
-		if (keys?.length === 0 && this.#links === 0 && this.#searches === NOBODY_AFTER) this.#options.onNobody();
+		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) this.#options.onNobody();
 	}
 
-	#searchIn(ms: number): void {
+	#scheduleSearch(ms: number): void {
 		clearTimeout(this.#timer);
 		this.#searchAtMs = performance.now() + ms;
 		this.#timer = setTimeout(() => this.join(), ms);
 	}
 
-	get #isLacking(): boolean {
-		return this.#links < this.#options.links.least;
+	get #needsLinks(): boolean {
+		return this.#linkCount < this.#options.links.least;
 	}
 
 	/** Connects to an address that was found. Ends in a link or in dialFailed(). */
 	dial(address: string): void {
 		const key = keyIn(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
-		const isRelayed = this.#unpunchable.has(key) && this.#isLacking && this.#rendezvous.canRelay;
-		// Each dial shows again whether the node needs a relay.
+		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
+		// Forget the key now; the outcome of this dial adds it again if a relay is still the only way.
 		this.#unpunchable.delete(key);
-		const needsRelay = (): void => {
+		const rememberUnpunchable = (): void => {
 			this.#unpunchable.add(key);
-			dropOldest(this.#unpunchable, UNPUNCHABLE_KEPT);
+			dropOldest(this.#unpunchable, MAX_UNPUNCHABLE_KEYS);
 		};
-		const stream = this.#rendezvous.connect(key, isRelayed, needsRelay);
+		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable);
 		if (stream === undefined) return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
 		let reason = "closed";
 		const timer = setTimeout(() => {
@@ -159,8 +154,8 @@ export class Swarm {
 		stream.on("error", (error: NodeJS.ErrnoException) => (reason = error.code ?? error.message));
 		stream.once("open", () => {
 			clearTimeout(timer);
-			if (isRelayed) needsRelay();
-			void this.#connected(stream, { direction: "dialled", isRelayed });
+			if (isRelayed) rememberUnpunchable();
+			void this.#onConnected(stream, "dialled", isRelayed);
 		});
 		stream.once("close", () => {
 			clearTimeout(timer);
@@ -170,13 +165,13 @@ export class Swarm {
 
 	#admits(host: string): boolean {
 		const now = performance.now();
-		const hasRoom = this.#links < this.#options.links.most || now - this.#replacedAt >= REPLACE_EVERY_MS;
-		const reason = hasRoom ? this.#dependencies.gate.refuses(parseHost(host) ?? "", now) : "too many links";
+		const hasRoom = this.#linkCount < this.#options.links.most || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
+		const reason = hasRoom ? this.#dependencies.gate.check(parseHost(host) ?? "", now) : "too many links";
 		if (reason !== undefined) this.#dependencies.refused(host, reason);
 		return reason === undefined;
 	}
 
-	#accepted(stream: SecretStream, isRelayed: boolean): void {
+	#onAccepted(stream: SecretStream, isRelayed: boolean): void {
 		stream.on("error", () => {});
 		// The DHT still forwards connections until the last link has ended.
 		if (this.#isStopped) return void stream.destroy();
@@ -186,16 +181,16 @@ export class Swarm {
 			this.#connecting.delete(stream);
 		});
 		if (this.#dependencies.networkKey !== undefined) this.#unproved.enter(stream, hostOf(stream))?.destroy();
-		void this.#connected(stream, { direction: "accepted", isRelayed });
+		void this.#onConnected(stream, "accepted", isRelayed);
 	}
 
-	async #connected(stream: SecretStream, end: Pick<Connection, "direction" | "isRelayed">): Promise<void> {
+	/** Checks the network key, if there is one, and hands the connection to the transport. */
+	async #onConnected(stream: SecretStream, direction: Direction, isRelayed: boolean): Promise<void> {
 		const host = hostOf(stream);
 		const binding = stream.handshakeHash.toString("base64url");
-		const duplex = new NodeStream(stream);
-		duplex.on("error", () => {});
-		const { networkKey: key } = this.#dependencies;
-		const refusal = key && (await checkNetworkKey(duplex, key, end.direction, binding));
+		const duplex = toDuplex(stream).on("error", () => {});
+		const { networkKey } = this.#dependencies;
+		const refusal = networkKey && (await checkNetworkKey(duplex, networkKey, direction, binding));
 		this.#unproved.leave(stream);
 		if (refusal !== undefined || this.#isStopped || !this.#connecting.has(stream)) {
 			duplex.destroy();
@@ -205,20 +200,20 @@ export class Swarm {
 		this.#connecting.delete(stream);
 		const swarmKey = stream.remotePublicKey.toString("base64url");
 		const address = `udp:${formatAddress({ host, port: stream.rawStream.remotePort })}`;
-		if (end.direction === "accepted" && this.#links >= this.#options.links.most) this.#replacedAt = performance.now();
-		this.#links++;
-		duplex.once("close", () => this.#closed());
-		this.#dependencies.connected({ ...end, stream: duplex, address, host, binding, swarmKey });
+		if (direction === "accepted" && this.#linkCount >= this.#options.links.most) this.#replacedAtMs = performance.now();
+		this.#linkCount++;
+		duplex.once("close", () => this.#onLinkClosed());
+		this.#dependencies.connected({ stream: duplex, direction, isRelayed, address, host, binding, swarmKey });
 	}
 
-	#closed(): void {
-		this.#links--;
-		if (this.#links === 0) this.#isOffline = true;
-		if (!this.#isLacking || this.#isStopped) return;
+	#onLinkClosed(): void {
+		this.#linkCount--;
+		if (this.#linkCount === 0) this.#isOffline = true;
+		if (!this.#needsLinks || this.#isStopped) return;
 		this.#searches = 0;
-		// Not during a search: that sets the time of the next one itself.
-		const soonMs = Math.random() * SEARCH_SOON_MS;
-		if (this.#searchAtMs < Number.POSITIVE_INFINITY && performance.now() + soonMs < this.#searchAtMs) this.#searchIn(soonMs);
+		// Bring the next search forward, unless one is running, which will schedule the next itself.
+		const delayMs = Math.random() * MAX_SEARCH_JITTER_MS;
+		if (this.#searchAtMs < Infinity && performance.now() + delayMs < this.#searchAtMs) this.#scheduleSearch(delayMs);
 	}
 }
 
@@ -226,40 +221,30 @@ function hostOf({ rawStream }: SecretStream): string {
 	return parseHost(rawStream.remoteHost) ?? "";
 }
 
-/**
- * Wraps a connection of the DHT package as a Duplex stream of Node, so that a link can use it like a socket. A chunk counts as written only when the
- * connection accepts more data, as with a socket.
- */
-class NodeStream extends Duplex {
-	readonly #stream: SecretStream;
-
-	constructor(stream: SecretStream) {
-		super({ allowHalfOpen: false, highWaterMark: READ_AHEAD_BYTES });
-		this.#stream = stream;
-		stream.on("data", (chunk: Buffer) => {
-			if (!this.push(chunk)) stream.pause();
-		});
-		stream.on("end", () => this.push(null));
-		stream.on("error", (error: Error) => this.destroy(error));
-		stream.on("close", () => this.destroy());
-	}
-
-	override _read(): void {
-		this.#stream.resume();
-	}
-
-	override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-		if (this.#stream.write(chunk)) done();
-		else this.#stream.once("drain", () => done());
-	}
-
-	override _final(done: (error?: Error | null) => void): void {
-		this.#stream.end();
-		done();
-	}
-
-	override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-		this.#stream.destroy();
-		done(error);
-	}
+/** Wraps a hyperdht stream in a Node Duplex with backpressure in both directions, so that a link can use it like a socket. */
+function toDuplex(stream: SecretStream): Duplex {
+	const duplex = new Duplex({
+		allowHalfOpen: false,
+		highWaterMark: READ_AHEAD_BYTES,
+		read: () => stream.resume(),
+		write: (chunk: Buffer, _encoding, done) => {
+			if (stream.write(chunk)) done();
+			else stream.once("drain", () => done());
+		},
+		final: (done) => {
+			stream.end();
+			done();
+		},
+		destroy: (error, done) => {
+			stream.destroy();
+			done(error);
+		},
+	});
+	stream.on("data", (chunk: Buffer) => {
+		if (!duplex.push(chunk)) stream.pause();
+	});
+	stream.on("end", () => duplex.push(null));
+	stream.on("error", (error: Error) => duplex.destroy(error));
+	stream.on("close", () => duplex.destroy());
+	return duplex;
 }
