@@ -29,12 +29,18 @@ beforeAll(async () => {
 });
 afterAll(() => ground.close());
 
-/** Writes as fast as possible until everything is written, the node disconnects, or the time is over. */
-async function flood({ socket }: Pick<PlainPeer, "socket">, chunks: number, chunk: (index: number) => string | Uint8Array): Promise<void> {
+/** Writes as fast as possible until everything is written, the node disconnects, or the time is over. Returns how many chunks it wrote. */
+async function flood(
+	{ socket }: Pick<PlainPeer, "socket">,
+	chunks: number,
+	chunk: (index: number) => string | Uint8Array,
+): Promise<number> {
 	const deadline = performance.now() + ATTACK_MOST_MS;
-	for (let index = 0; index < chunks && !socket.destroyed && performance.now() < deadline; index++)
-		if (!socket.write(chunk(index)))
+	let written = 0;
+	while (written < chunks && !socket.destroyed && performance.now() < deadline)
+		if (!socket.write(chunk(written++)))
 			await until("it drains", () => !socket.writableNeedDrain || socket.destroyed || performance.now() > deadline);
+	return written;
 }
 
 /** Resolves when the node has read everything that the attacker wrote, or has disconnected. */
@@ -79,15 +85,15 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	},
 	"a flood of PINGs": async () => {
 		const peer = await trusted();
-		await flood(peer, FLOOD_TURNS, () => lines(PINGS_EACH, () => say("PING")));
-		return readToTheEnd(peer, FLOOD_TURNS * PINGS_EACH + 1);
+		const chunks = await flood(peer, FLOOD_TURNS, () => lines(PINGS_EACH, () => say("PING")));
+		return readToTheEnd(peer, chunks * PINGS_EACH + 1);
 	},
 	"a flood of PRIMEs": async () => {
 		const peer = await trusted();
 		await flood(peer, 200, () => lines(250, () => say("PRIME", TRUE_LARGEST, 2)));
 		return readToTheEnd(peer);
 	},
-	"PRIMEs in the names of thousands": async () => {
+	"PRIMEs with thousands of forged originators": async () => {
 		const peer = await trusted();
 		await flood(peer, 40, (turn) => lines(250, (index) => ({ ...say("PRIME", 13, 2), msg_originator: 100_000 + turn * 250 + index })));
 		return readToTheEnd(peer);
@@ -116,7 +122,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 		await flood(peer, 40, (index) => deep[index % 2]!);
 		return readToTheEnd(peer);
 	},
-	"numbers that are none": async () => {
+	"invalid numbers": async () => {
 		const peer = await trusted();
 		const numbers = [
 			"1e999",
@@ -156,7 +162,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	},
 };
 
-test.for(Object.keys(attacks))("%s", async (name) => {
+test.for(Object.keys(attacks))("a node still answers honest peers during an attack with %s", async (name) => {
 	const before = HAS_PROC ? residentBytes(node.pid) : 0;
 	let most = before;
 	const over = new AbortController();
