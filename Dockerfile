@@ -1,7 +1,7 @@
-# The build stage makes a clone ready just as `npm start` does; the image keeps only what runs.
+# The first stage builds the program as `npm start` does. The final image contains only what is needed to run it.
 FROM node:26 AS build
 WORKDIR /app
-# Before the sources, so that a change of theirs installs nothing again.
+# The packages are installed before the sources are copied, so that Docker can reuse this layer when the sources change.
 COPY package.json package-lock.json ./
 RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund
 COPY . .
@@ -23,12 +23,12 @@ RUN ln -s /app/bin/gimps-node.js /usr/local/bin/gimps-node \
 	&& mkdir /data \
 	&& chown node:node /data
 USER node
-# Lists of work, and whatever is named without its folder, are looked for in the volume.
+# Relative paths, such as worktodo.txt, refer to the volume.
 WORKDIR /data
-# Within a container nobody but its own network reaches these; what of it is published, `docker run -p` says.
+# Listening on all addresses exposes the ports only to the container's network, unless `docker run -p` publishes them.
 ENV GIMPS_NODE_DATA_DIR=/data GIMPS_NODE_HOST=0.0.0.0 GIMPS_NODE_HTTP=8080 GIMPS_NODE_HTTP_HOST=0.0.0.0
 EXPOSE 5001 8080
-# Only nodes answer by HTTP: of another command it is enough that it runs. bash asks, for on a busy machine a program in Node takes seconds to start.
+# Only nodes have an HTTP server; other commands count as healthy while they run. The check uses bash, because Node can take seconds to start on a busy machine.
 HEALTHCHECK --interval=30s --timeout=30s --retries=5 --start-period=30s \
 	CMD tr '\0' ' ' </proc/1/cmdline | grep -qE 'gimps-node (work|dht|judge|test|factor|certify|verify|bench|torture|known) ' || bash -c 'exec 3<>/dev/tcp/127.0.0.1/$GIMPS_NODE_HTTP && printf "GET /healthz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n" >&3 && read -r answer <&3 && [[ $answer == *" 200 "* ]]'
 ENTRYPOINT ["gimps-node"]

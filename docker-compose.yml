@@ -1,5 +1,5 @@
-# Four nodes, each given only the one before it; they find one another by gossip, in whatever order they start.
-# docker compose up --build; then http://localhost:8080 shows them all, and docker compose exec node1 gimps-node status one.
+# Four nodes. Each is configured with the address of the previous one, and finds the others by gossip, in whatever order they start.
+# Run `docker compose up --build`, then open http://localhost:8080. `docker compose exec node1 gimps-node status` shows a single node.
 name: gimps-node
 
 x-node: &node
@@ -7,11 +7,11 @@ x-node: &node
   init: true
   user: node
   environment:
-    # Within this network each node's HTTP answers by its service's name; only node1's page is published, to this machine alone.
+    # Within the compose network, each node serves HTTP under its service name. Only node1's page is published, and only to this machine.
     GIMPS_NODE_HTTP_HOST: 0.0.0.0
     GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
   restart: unless-stopped
-  # Long enough to save the tests under way.
+  # Long enough to save the running tests.
   stop_grace_period: 15s
   read_only: true
   cap_drop: [ALL]
@@ -26,7 +26,7 @@ x-node: &node
     driver: json-file
     options: { max-size: 10m, max-file: "3" }
 
-# One service builds the image. Several that build one tag side by side are refused where it does not exist yet.
+# Only node1 builds the image, because Docker fails if several services build the same new tag at once.
 x-other: &other
   <<: *node
   pull_policy: never

@@ -1,30 +1,31 @@
+// Groups the test files by how much they depend on real time, and orders them so that the processors stay busy.
 import { statSync } from "node:fs";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** The judge holds a node to periods of seconds. These files begin first, beside others that mostly wait. */
+/** The judge checks deadlines of seconds in these files. They start first, together with other files that mostly wait. */
 const JUDGED = ["test/lab/judge/{own-daemon,agreement}.test.ts"];
-/** Here it holds nodes to parts of a second, or starts many of them, so these begin when the others are done. All are long. */
+/** The judge checks deadlines below a second in these files, or starts many nodes, so they run after the others. All have the tag `long`. */
 const MANY_JUDGED = ["test/lab/judge/{foreign-nodes,network,smallest-node}.test.ts"];
-/** Real processes and browsers on real time. */
+/** These files run real processes and browsers in real time. */
 const LIVE = ["test/end-to-end/**/*.test.ts", "test/lab/judge/endings.test.ts", "test/web/{page,browser,standalone,exercise,join}.test.ts"];
-/** By so little that it runs alone. */
+/** This file is so sensitive to load that it runs alone. */
 const TIMED = ["test/end-to-end/attacks.test.ts"];
-/** Generous, for a busy machine: only used up by a test that fails. */
+/** The timeouts are generous, for busy machines. Only a failing test reaches them. */
 const common = {
 	root: new URL("..", import.meta.url).pathname,
 	testTimeout: 240_000,
 	hookTimeout: 240_000,
 	expect: { poll: { timeout: 100_000 } },
-	// A worker for each file would cost half a second of a processor each time.
+	// A new worker for each file would cost half a second of processor time.
 	isolate: false,
 };
-/** For a machine that stood still for a moment. --retry=0 takes it from all; .ci/run names the tests that needed it. */
-const SECOND_TRIES = 2;
-/** The other tests need no real time and should never fail by chance. The gate tries each once more all the same, and names it. */
-const SECOND_TRIES_OF_OTHERS = process.env["CI"] === undefined ? 0 : 1;
+/** Real-time tests are retried in case the machine stalled for a moment. --retry=0 turns this off; .ci/run lists the tests that were retried. */
+const REAL_TIME_RETRIES = 2;
+/** The other tests should never fail by chance. CI still retries them once, and lists them. */
+const OTHER_RETRIES = process.env["CI"] === undefined ? 0 : 1;
 
-/** at: its place in the order of projects; files: that run at once, the same for all at one place; retry: second tries. */
+/** Projects with the same `at` run together, after those with a lower one. `files` is how many files run at once; it must be equal within a group. */
 function project(
 	name: string,
 	which: { readonly include: string[]; readonly exclude?: string[] },
@@ -33,13 +34,13 @@ function project(
 	return { test: { ...common, ...which, name, retry, maxWorkers: files, sequence: { groupOrder: at } } };
 }
 
-/** What waits begins first, and the largest files first of each project: so the processors have work to the end. */
+/** Starts the files that mostly wait first, and within a project the largest first, so that the processors have work until the end. */
 class WaitingFirst extends BaseSequencer {
 	override sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-		const place = ({ project: { name, config } }: TestSpecification): number =>
+		const rank = ({ project: { name, config } }: TestSpecification): number =>
 			10 * config.sequence.groupOrder + ["judged", "live", "tests"].indexOf(name);
 		const bytes = ({ moduleId }: TestSpecification): number => statSync(moduleId).size;
-		return Promise.resolve(files.toSorted((one, other) => place(one) - place(other) || bytes(other) - bytes(one)));
+		return Promise.resolve(files.toSorted((a, b) => rank(a) - rank(b) || bytes(b) - bytes(a)));
 	}
 }
 
@@ -51,16 +52,16 @@ export default defineConfig({
 		tags: [{ name: "long", description: "rare cases that take long; in npm run test:all" }],
 		coverage: { provider: "v8", include: ["src/**/*.ts"], exclude: ["src/web/**"], reporter: ["text", "html"] },
 		projects: [
-			// Most of them wait much: five files at once keep two processors at work.
-			project("judged", { include: JUDGED }, { at: 0, files: 5, retry: SECOND_TRIES }),
-			project("live", { include: LIVE, exclude: [...JUDGED, ...MANY_JUDGED, ...TIMED] }, { at: 0, files: 5, retry: SECOND_TRIES }),
+			// Most tests spend much time waiting, so it takes five files at once to keep two processors busy.
+			project("judged", { include: JUDGED }, { at: 0, files: 5, retry: REAL_TIME_RETRIES }),
+			project("live", { include: LIVE, exclude: [...JUDGED, ...MANY_JUDGED, ...TIMED] }, { at: 0, files: 5, retry: REAL_TIME_RETRIES }),
 			project(
 				"tests",
 				{ include: ["test/**/*.test.ts"], exclude: [...LIVE, ...JUDGED, ...MANY_JUDGED, ...TIMED] },
-				{ at: 0, files: 5, retry: SECOND_TRIES_OF_OTHERS },
+				{ at: 0, files: 5, retry: OTHER_RETRIES },
 			),
-			project("many judged", { include: MANY_JUDGED }, { at: 1, files: 2, retry: SECOND_TRIES }),
-			project("timed", { include: TIMED }, { at: 2, files: 1, retry: SECOND_TRIES }),
+			project("many judged", { include: MANY_JUDGED }, { at: 1, files: 2, retry: REAL_TIME_RETRIES }),
+			project("timed", { include: TIMED }, { at: 2, files: 1, retry: REAL_TIME_RETRIES }),
 		],
 	},
 });

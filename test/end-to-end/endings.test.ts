@@ -1,4 +1,4 @@
-// How nodes and clusters end: in order if they are asked to, with complete log lines, and without remaining processes.
+// How nodes and clusters end: cleanly if they are asked to, with complete log lines, and without remaining processes.
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI, type DaemonProcess } from "./daemon-process.ts";
 import { Ground } from "./ground.ts";
@@ -33,7 +33,7 @@ async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
 }
 
 describe("a node", () => {
-	test.for(["SIGTERM", "SIGINT", "SIGHUP"] as const)("ends in order on %s", async (signal) => {
+	test.for(["SIGTERM", "SIGINT", "SIGHUP"] as const)("shuts down cleanly on %s", async (signal) => {
 		const node = await ground.node(COMPUTES, { tied: false });
 		const peer = await ground.peer(node, 44_001);
 		await node.logged("prime found");
@@ -81,7 +81,7 @@ describe("a node", () => {
 		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
 	});
 
-	test("ends in order if it is asked to twice", async () => {
+	test("shuts down cleanly if it is asked to twice", async () => {
 		const node = await ground.node(COMPUTES, { tied: false });
 		await node.logged("prime found");
 		node.child.kill("SIGINT");
@@ -89,7 +89,7 @@ describe("a node", () => {
 		expect(node.log.filter(({ msg }) => msg === "node stopped")).toHaveLength(1);
 	});
 
-	test("ends in order while it is asleep", async () => {
+	test("shuts down cleanly while it is asleep", async () => {
 		const node = await ground.node(COMPUTES, { tied: false });
 		await node.post("sleep");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
@@ -126,7 +126,7 @@ describe("a node", () => {
 });
 
 describe("a cluster", () => {
-	test("ends in order on SIGINT, the signal of Ctrl-C", async () => {
+	test("shuts down cleanly on SIGINT, the signal of Ctrl-C", async () => {
 		const started = await cluster({ tied: false });
 		const nodes = children(started);
 		expect(await started.end("SIGINT")).toEqual({ code: 0, signal: null });

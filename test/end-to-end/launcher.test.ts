@@ -54,7 +54,7 @@ test.skipIf(obstacle !== false)(
 );
 
 test.skipIf(obstacle !== false).for(["SIGTERM", "SIGINT"] as const)(
-	"%s passes through to the node, which ends in order",
+	"%s passes through to the node, which shuts down cleanly",
 	async (signal) => {
 		const { launcher, pids } = await launch();
 		expect(await launcher.end(signal)).toEqual({ code: 0, signal: null });

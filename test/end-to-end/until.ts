@@ -28,7 +28,7 @@ export async function until<T>(
 		}
 		const hopeless = whyHopeless();
 		if (hopeless !== undefined) throw new Error(`stopped waiting until ${what}: ${hopeless}`);
-		if (performance.now() > deadline) throw new Error(`waited ${patienceMs / 1_000} s in vain until ${what}${reason}`);
+		if (performance.now() > deadline) throw new Error(`timed out after ${patienceMs / 1_000} s waiting until ${what}${reason}`);
 		await sleep(LOOK_EVERY_MS);
 	}
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# `npm run verify:arm`: runs the program on ARM, without such a machine, each thing that is tried in one line that says how it went. Node for ARM and its
-# libraries run by qemu, for which the kernel learns ARM's binaries in a namespace of this script alone: the machine's own settings stay as they are.
-# Needs root, Linux 6.7 or newer on x64, and apt. What it fetches (300 MB) is kept in GIMPS_ARM_FOLDER. The speed says nothing.
-# Ends with 1 where something failed, and with 3 where ARM cannot be had here.
+# `npm run verify:arm`: tests the program on an emulated ARM processor, and prints one line for each test. Node for ARM runs under qemu, which is
+# registered with binfmt_misc in a private namespace, so the machine's own settings do not change.
+# Needs root, Linux 6.7 or newer on x64, and apt. Its downloads (300 MB) are cached in GIMPS_ARM_FOLDER. Timings under emulation are meaningless.
+# Exits with 1 if a test failed, and with 3 if ARM cannot be emulated here.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 folder=${GIMPS_ARM_FOLDER:-${XDG_CACHE_HOME:-$HOME/.cache}/gimps-node/arm}
@@ -17,7 +17,7 @@ fetch() {
 	[ "$(cat "$folder/made" 2>/dev/null)" != "$version" ] || return 0
 	rm -rf "$folder"
 	mkdir -p "$folder/apt/lists/partial" "$folder/apt/cache/archives/partial" "$folder/root"
-	# Lists of its own, with the sources of this machine, for both architectures.
+	# Separate package lists for both architectures, from this machine's apt sources.
 	local apt=(-qq -o APT::Architectures::=amd64 -o APT::Architectures::=arm64 -o Dir::State::Lists="$folder/apt/lists" -o Dir::Cache="$folder/apt/cache" -o APT::Sandbox::User=root)
 	apt-get "${apt[@]}" update || cannot "apt-get has no lists"
 	(cd "$folder/apt" && apt-get "${apt[@]}" download qemu-user-static libc6:arm64 libstdc++6:arm64 libgcc-s1:arm64 libatomic1:arm64) || cannot "apt-get has no such packages"
@@ -27,7 +27,7 @@ fetch() {
 	echo "$version" >"$folder/made"
 }
 
-# Runs again within a namespace in which the kernel knows ARM's binaries.
+# The script runs itself again in a namespace in which the kernel can execute ARM binaries.
 if [ "${1:-}" != inside ]; then
 	fetch
 	npm run --silent build
@@ -44,7 +44,7 @@ trap 'rm -rf "$data"' EXIT
 failed=0
 arm() { "$node" dist/cli/main.js "$@"; }
 x64() { node bin/gimps-node.js "$@"; }
-# trial WORDS COMMAND...
+# trial DESCRIPTION COMMAND...
 trial() {
 	local started=$SECONDS outcome=""
 	"${@:2}" >"$data/said" 2>&1 || { outcome=": FAILED: $(tail -n 3 "$data/said")"; failed=1; }
@@ -57,7 +57,7 @@ kernels() {
 		grep -q '"res64":"9F1F41F723BD1D5F"' "$data/line" || return 1
 	done
 }
-# Each verifies the other's.
+# Each architecture verifies the other's proof.
 proofs() {
 	arm test 9697 --type prp --proof "$data/arm.proof" --data-dir "$data/arm" && x64 verify "$data/arm.proof" &&
 		x64 test 9697 --type prp --proof "$data/x64.proof" --data-dir "$data/x64" && arm verify "$data/x64.proof" &&
@@ -67,7 +67,7 @@ hunt() {
 	local range=(--from 4200 --to 4500 --exit-when-done --nice 0 --log-level warn)
 	arm run --port 5801 "${range[@]}" --data-dir "$data/arm" &
 	local other=$!
-	# Emulated, a start takes its time; alone the other would be through by then.
+	# The emulated node starts slowly. Without this wait, the other node would finish the range alone.
 	until (exec 3<>/dev/tcp/127.0.0.1/5801) 2>/dev/null; do kill -0 $other || return 1; sleep 0.2; done
 	x64 run --port 5802 --peers 5801 "${range[@]}" --data-dir "$data/x64" && wait $other &&
 		diff <(x64 results --all --port 5801 --data-dir "$data/arm" | grep -o '"exponent":[0-9]*' | sort -u) <(x64 results --all --port 5802 --data-dir "$data/x64" | grep -o '"exponent":[0-9]*' | sort -u)

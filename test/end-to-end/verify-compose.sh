@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# The image and docker-compose.yml on a real engine: built, started as composed, all healthy and agreeing, ended in order.
-# Needs root, dockerd, docker and its compose plugin of version 2; a running engine is left alone, for this one has a data root of its own.
-# Where no registry gives the base image node:26, one is made of Debian and of npm's Node: by debootstrap, or from a Debian that stands in
-# the folder DEBIAN_ROOT. Takes some minutes; ENGINE_FOLDER keeps the images for the next run.
+# Tests the image and docker-compose.yml on a real Docker engine: the nodes must become healthy, agree on a prime, and shut down cleanly.
+# Needs root, dockerd, docker and version 2 of its compose plugin. It starts its own engine with a separate data root, and leaves a running one alone.
+# If the base image node:26 cannot be pulled, it builds one from npm's Node and Debian: with debootstrap, or from the Debian installation in
+# the folder DEBIAN_ROOT. Takes a few minutes. Set ENGINE_FOLDER to keep the images for the next run.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 for program in dockerd docker ip nsenter curl; do
@@ -21,7 +21,7 @@ end() {
 	[ -z "$engine" ] || { kill "$engine" && wait "$engine"; } 2>/dev/null || true
 	ip netns del "$host" 2>/dev/null || true
 	[ -z "${ENGINE_FOLDER:-}" ] || return 0
-	# What the engine mounted there may stay a moment longer than itself.
+	# The engine's mounts may outlive it by a moment.
 	for _ in $(seq 20); do rm -rf "$work" 2>/dev/null && return; sleep 0.5; done
 	echo "$work is still in use: remove it later"
 }
@@ -53,7 +53,7 @@ make_base_image() {
 	mkdir -p "$root/usr/local/lib/node_modules"
 	cp -a "$(npm root -g)/npm" "$root/usr/local/lib/node_modules/"
 	ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
-	# What this machine's npm needs to reach its registry.
+	# The settings that npm needs on this machine to reach its registry.
 	npm config list --json | node -e '
 		const { registry, cafile } = JSON.parse(require("fs").readFileSync(0, "utf8"));
 		process.stdout.write(`registry=${registry}\n${cafile ? "cafile=/etc/ssl/certs/ca-certificates.crt\n" : ""}`);' >"$root/usr/local/etc/npmrc"
@@ -64,7 +64,7 @@ make_base_image() {
 	rm -rf "$root"
 }
 
-# The build reaches npm over this machine's own network; the nodes run in one that nothing else is in.
+# The build reaches npm over this machine's own network; the nodes run in an isolated one.
 start_engine -- --bridge=none --iptables=false
 docker image inspect node:26 >/dev/null 2>&1 || { docker pull -q node:26 && docker pull -q node:26-slim; } >/dev/null 2>&1 || make_base_image
 docker build -q --network host -t gimps-node .
@@ -72,7 +72,7 @@ kill "$engine" && wait "$engine" || true
 
 ip netns add "$host"
 ip -n "$host" link set lo up
-# Not by ip netns exec, which hides the control groups that an engine needs.
+# `ip netns exec` cannot be used here, because it hides the control groups that the engine needs.
 inside=(nsenter "--net=/run/netns/$host")
 start_engine "${inside[@]}" -- --bip 10.213.0.1/24
 docker compose up --detach --no-build --force-recreate
@@ -85,7 +85,7 @@ for _ in $(seq 90); do
 	if [ "$healthy" = 4 ] && [[ $primes =~ ^\ 4\ .*:[0-9]{3,}$ ]]; then
 		docker compose stop && docker compose logs --no-log-prefix | grep -c '"node stopped"' | grep -qx 4
 		docker compose down --volumes
-		echo "the composed nodes are healthy, agree, and end in order"
+		echo "the composed nodes are healthy, agree, and shut down cleanly"
 		exit 0
 	fi
 done

@@ -1,6 +1,6 @@
-// Runs on Windows: close-window.mjs PID: does to the processes of that one's console what Windows does when its window is closed. One after the
-// other, the oldest first, is told, and killed where it has not ended within five seconds. Wine's consoles have no window that could be closed.
-// Prints a JSON line of those that had to be killed.
+// Runs on Windows: close-window.mjs PID: imitates closing the console window of that process, since Wine's consoles have no window. Like Windows,
+// it notifies the console's processes one by one, the oldest first, and kills each that has not ended within five seconds.
+// Prints the processes that had to be killed as a line of JSON.
 const ffi = process.getBuiltinModule("node:ffi");
 const kernel = new ffi.DynamicLibrary("kernel32.dll");
 const call = (name, result, ...given) => kernel.getFunction(name, { return: result, arguments: given });
@@ -8,7 +8,7 @@ const text = (words) => ffi.getRawPointer(Buffer.from(`${words}\0`));
 
 const CTRL_CLOSE_EVENT = 2n;
 const ALL_ACCESS = 0x1f_ffff;
-/** Windows gives them five seconds. Where this machine is busy with other things as well, they are given as much of it as five seconds hold otherwise. */
+/** Windows waits five seconds. On a busy machine the time is extended in proportion to the load. */
 const PATIENCE_MS = Math.ceil(5_000 * Math.max(1, busyness()));
 
 call("FreeConsole", "i32")();
@@ -32,7 +32,7 @@ for (const pid of list.slice(0, count)) {
 }
 process.stdout.write(`${JSON.stringify(killed)}\n`);
 
-/** How many times as long as on a quiet machine a fifth of a second of its processors takes. */
+/** Measures the load: how many times longer 0.2 s of computing takes than on an idle machine. */
 function busyness() {
 	const [started, spent] = [performance.now(), process.cpuUsage()];
 	while (process.cpuUsage(spent).user < 200_000);

@@ -1,5 +1,5 @@
-// Runs on Windows: scanner.mjs FOLDER SECONDS: looks into the folder's files as a virus scanner does: opens one after the other for itself alone,
-// for a moment each, so that nobody else can open, rename or delete it meanwhile. Prints how often.
+// Runs on Windows: scanner.mjs FOLDER SECONDS: imitates a virus scanner. It opens each file in the folder exclusively for a moment,
+// so that no other program can open, rename or delete it meanwhile. Prints how many times it opened a file.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

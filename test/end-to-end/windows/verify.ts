@@ -191,7 +191,7 @@ async function work(): Promise<void> {
 	const scanner = machine.run(["C:\\scanner.mjs", machine.windowsPath(folder), "30"]);
 	const { status: code, stderr } = await machine.run(args, { folder: CLONE });
 	check(code === 0, stderr.slice(-2_000));
-	check(stderr.includes(`M${long} PRP continues from iteration`), `it began anew: ${stderr.slice(0, 500)}`);
+	check(stderr.includes(`M${long} PRP continues from iteration`), `it started from the beginning: ${stderr.slice(0, 500)}`);
 	const results = readFileSync(machine.path(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
 	check(results.length === lines.length, `${results.length} results of ${lines.length}`);
 	check(readFileSync(machine.path(folder, "worktodo.txt"), "utf8") === "", "lines are left");
