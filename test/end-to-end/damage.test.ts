@@ -21,7 +21,7 @@ function files(folder: string): string[] {
 test("a node with a truncated database and damaged saves keeps its identity and its published results; without its key it does not start", async () => {
 	const port = await freePorts(2);
 	const folder = ground.folder();
-	// All waits are for signed blocks, which are written at fixed times, however many tests run.
+	// All waits are for signed batches, which are written at fixed times, however many tests run.
 	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
 	await ground.run(["--port", String(port), ...common, "--workers", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];

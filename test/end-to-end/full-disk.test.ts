@@ -84,7 +84,7 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 	});
 
-	test("whose database is deleted: nothing more is published, one line says what to do, and no block number is used twice", async () => {
+	test("whose database is deleted: nothing more is published, one line says what to do, and no batch number is used twice", async () => {
 		const node = await start();
 		await until("a page is told", async () => (await told()) > 0, PATIENCE_MS);
 		disk.remove(join(`node-${port + 1}`, "ledger.sqlite"));

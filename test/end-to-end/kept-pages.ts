@@ -1,4 +1,4 @@
-// Reads the blocks of a signed log from a node's folder, as their numbers and signatures.
+// Reads the batches of a journal from a node's folder, as their numbers and signatures.
 import { LedgerReader } from "../../src/storage/reader.ts";
 
 export function keptBatches(folder: string, key: string): string[] {

@@ -1,5 +1,5 @@
 /** @module-tag long */
-// A node is killed at random moments. After each restart it has everything that it published, and no block number is used twice.
+// A node is killed at random moments. After each restart it has everything that it published, and no batch number is used twice.
 // With GIMPS_KILLS=100 it is killed more often.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,9 +10,9 @@ import { keptBatches } from "./kept-pages.ts";
 import { until } from "./until.ts";
 
 const KILLS = Number(process.env["GIMPS_KILLS"] ?? 3);
-/** The time from its start until it is killed. A block is signed every 5 s, and many tests end every second. */
+/** The time from its start until it is killed. A batch is signed every 5 s, and many tests end every second. */
 const LONGEST_LIFE_MS = 6_000;
-/** The time in which a block is announced, requested and sent. */
+/** The time in which a batch is announced, requested and sent. */
 const AFTER_BATCH_MS = 400;
 
 const ground = new Ground();
@@ -31,7 +31,7 @@ test("a node that is killed again and again keeps its identity and everything th
 	let victim = await start();
 	const key = String((await victim.logged("listening"))["key"]);
 	for (let kill = 0; kill < KILLS; kill++) {
-		// It is killed alternately at any time, and about when a block is signed.
+		// It is killed alternately at any time, and about when a batch is signed.
 		if (kill % 2 === 1) await sleep(Math.random() * LONGEST_LIFE_MS);
 		else {
 			const written = keptBatches(victimFolder, key).length;

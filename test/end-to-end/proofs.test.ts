@@ -37,7 +37,7 @@ test("a proof that another node has checked counts as a second test, and both no
 	const proved = results.filter(({ worktype, exponent }) => worktype === "PRP-3" && !factored.has(exponent));
 	const exponents = new Set(proved.map(({ exponent }) => exponent));
 	expect(exponents.size).toBeGreaterThan(5);
-	// Each exponent was tested by one node and checked by the other, which may have started a test itself before the first signed block arrived.
+	// Each exponent was tested by one node and checked by the other, which may have started a test itself before the first signed batch arrived.
 	for (const exponent of exponents) {
 		const said = proved.filter((result) => result["exponent"] === exponent);
 		expect(new Set(said.map(({ key }) => key)).size, String(exponent)).toBe(2);

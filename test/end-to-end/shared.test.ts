@@ -41,7 +41,7 @@ class Club {
 		return ground.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more]);
 	}
 
-	/** The signed blocks in the database of a node. */
+	/** The signed batches in the database of a node. */
 	batches(index: number): Batch[] {
 		const reader = new LedgerReader(join(this.folder, `node-${this.#first + index}`));
 		try {
@@ -73,7 +73,7 @@ test("a node without workers has the results of the others, also after a restart
 	expect(await watch(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
 });
 
-test("two nodes complete a range together, end by themselves, and have the same blocks; the residues are those of other programs", async () => {
+test("two nodes complete a range together, end by themselves, and have the same batches; the residues are those of other programs", async () => {
 	const club = new Club(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
 	const [one, two] = [await club.start(0).listening(), club.start(1)];
@@ -149,13 +149,13 @@ test("two nodes with copies of the same data folder notice that, create new keys
 	const first = await freePorts(3);
 
 	const club = new Club(first, []);
-	// The folder contains a key and a signed block when it is copied.
+	// The folder contains a key and a signed batch when it is copied.
 	const original = club.start(1, ["--from", "20000"]);
 	const key = (await original.logged("listening"))["key"];
 	await until("a page is written", () => club.batches(1).length > 0);
 	await original.end("SIGTERM");
 	cpSync(join(club.folder, `node-${first + 1}`), join(club.folder, `node-${first + 2}`), { recursive: true });
-	// Each node signs a block while the other is not running.
+	// Each node signs a batch while the other is not running.
 	const before = club.batches(1).length;
 	for (const index of [1, 2]) {
 		const alone = club.start(index, ["--from", "20000"]);

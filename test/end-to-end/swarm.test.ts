@@ -79,7 +79,7 @@ test.skipIf(dht === null)(
 			},
 			PATIENCE_MS,
 		);
-		// They continue to sign blocks in the meantime.
+		// They continue to sign batches in the meantime.
 		for (const index of [0, 1, 2])
 			await until(
 				"it has what the others had written",

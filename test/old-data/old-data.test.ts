@@ -120,7 +120,7 @@ describe("nodes of earlier versions", () => {
 		expect(records.at(-1)).toMatchObject({ exponent: 44_501, kind: "LL", res64: "40755C45A05FA7C0", shift: 2_099 });
 	});
 
-	it("that were stopped before their first signed block can sign it without peers, and still accept their network key", async () => {
+	it("that were stopped before their first signed batch can sign it without peers, and still accept their network key", async () => {
 		const key = fileURLToPath(new URL("38ed27a/club.key", import.meta.url));
 		const records = await settle(copyOf("c890faa-first/data"), [20_000, 20_100], ["--network-key", key]);
 		expect(records).toHaveLength(7);

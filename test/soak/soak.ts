@@ -54,7 +54,7 @@ const FIGURES: readonly Figure[] = [
 	{ name: "threads", value: ({ threads }) => threads },
 	{ name: "timers", value: ({ timers }) => timers },
 	{ name: "other handles", value: ({ handles }) => handles },
-	// A signed block needs about 300 bytes, and contains few results if tests are slow.
+	// A signed batch needs about 300 bytes, and contains few results if tests are slow.
 	{ name: "ledger, MiB", value: ({ ledger }) => ledger, unit: MIB, eachRecord: 500, upTo: 0.5 * MIB },
 	// SQLite restarts its write-ahead log at 1,000 pages of 4 KiB.
 	{ name: "its log, MiB", value: ({ log }) => log, unit: MIB, upTo: 4.5 * MIB },
