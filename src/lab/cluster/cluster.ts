@@ -1,6 +1,6 @@
-// Supervises the nodes of a cluster: starts them, forwards their logs and keeps each in a file, restarts a node that crashes, and ends them all.
-// No process outlives this one, however it ends: our own daemons end when their IPC channel closes, and other programs have a guard process.
-// The base class in conditions.ts has the list of members, and what users do to their network.
+// The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes, forwards their logs and writes each to a file, restarts
+// nodes that crash, and stops them all at the end. Its base class (conditions.ts) holds the list of nodes and the simulated network conditions.
+// No node outlives this process, even after kill -9: our own daemons exit when their IPC channel closes, and other programs have a watchdog process.
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
@@ -14,14 +14,14 @@ import { lineWriter } from "../../platform/line-file.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
 import { givenPeers } from "../programs/topology.ts";
 import { addressOf, ClusterConditions, type Member } from "./conditions.ts";
-import type { Ending, NodeEvents, NodeProcess } from "./node-process.ts";
+import type { ExitStatus, NodeEvents, NodeProcess } from "./node-process.ts";
 import { createSharedChecks } from "./shared-checks.ts";
 
-/** Leaves enough time to see the other nodes evict the one that died. */
-const RESTART_AFTER_MS = 20_000;
-/** Nodes that only listen start one after another. On a busy machine the next one starts after this time anyway. */
-const NEXT_START_MS = 2_000;
-/** A node that has not ended by then is killed. */
+/** Long enough for a user to watch the other nodes evict the one that crashed. */
+const RESTART_DELAY_MS = 20_000;
+/** A listener starts when the nodes before it are up, or after this time on a busy machine. */
+const MAX_START_WAIT_MS = 2_000;
+/** A node that takes longer than this to stop is killed. */
 const STOP_TIMEOUT_MS = 8_000;
 
 interface ClusterDependencies {
@@ -30,30 +30,31 @@ interface ClusterDependencies {
 	readonly start: (member: Member, events: NodeEvents) => NodeProcess;
 	/** Called for each node that is added while the cluster runs. */
 	readonly added: (node: NodeAddress) => void;
-	/** Called when every node has finished its search range. */
+	/** With --exit-when-done: called when every node has finished its search range. */
 	readonly allDone: () => void;
 }
 
-/** Where a cluster reports what happens. */
+/** Shows the user what happens in a cluster: either the live view on the terminal, or plain lines. */
 export interface ClusterOutput {
-	/** Takes a line of a node's log, as the node wrote it. */
+	/** Shows a line of a node's log. */
 	readonly logged: (line: string) => void;
-	/** Takes a sentence of the cluster itself. */
+	/** Shows a message of the supervisor itself. */
 	readonly say: (line: string, tone?: Tone) => void;
+	/** Called when the cluster begins to shut down. */
 	readonly ending: () => void;
-	/** Restores the terminal, and prints the last sentence on it. */
-	readonly close: (lastSentence?: string) => void;
+	/** Restores the terminal, and prints a last message. */
+	readonly close: (lastMessage?: string) => void;
 }
 
 export class Cluster extends ClusterConditions implements ClusterControl {
 	readonly #config: ClusterConfig;
 	readonly #dependencies: ClusterDependencies;
 	readonly #checks: ReturnType<typeof createSharedChecks>;
-	readonly #done = new Set<Member>();
+	readonly #finished = new Set<Member>();
 	#output!: ClusterOutput;
-	/** True before run() and after close(): no process may start then. */
-	#isClosed = true;
-	#stopped: Promise<void> | null = null;
+	/** True from run() until close(). Processes may start only during that time. */
+	#isRunning = false;
+	#closing: Promise<void> | null = null;
 
 	constructor(config: ClusterConfig, dependencies: ClusterDependencies) {
 		super();
@@ -75,174 +76,170 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			isOurs: index >= nodes - ours && index < nodes,
 			process: null,
 			isKilled: false,
-			startsAt: null,
+			restartsAt: null,
 			endedAt: null,
-			stderrEnd: "",
-			held: null,
+			stderrTail: "",
+			heldMessages: null,
 		};
 		this.members.push(member);
 		return member;
 	}
 
 	/**
-	 * Resolves once all nodes listen; rejects with the reason of the first that could not start. The nodes that search start at once, and those that
-	 * only listen follow one after another, so that there is something to see early.
+	 * Resolves once all nodes accept connections, and rejects if one of them fails to start. The nodes that search start together. The listeners, which do
+	 * not search, follow one at a time, so that the user sees results early.
 	 */
 	async run(output: ClusterOutput): Promise<void> {
 		this.#output = output;
-		this.#isClosed = false;
+		this.#isRunning = true;
 		makeFolder(this.#config["data-dir"]);
-		const first = this.members.slice(0, this.#config.nodes);
-		let started: Promise<unknown> = Promise.all(first.filter(({ isListener }) => !isListener).map((member) => this.#start(member)));
-		for (const member of first.filter(({ isListener }) => isListener)) {
-			await Promise.race([started, sleep(NEXT_START_MS)]);
-			if (this.#isClosed) break;
-			started = Promise.all([started, this.#start(member)]);
+		const initial = this.members.slice(0, this.#config.nodes);
+		let started: Promise<unknown> = Promise.all(initial.filter(({ isListener }) => !isListener).map((member) => this.#spawn(member)));
+		for (const member of initial.filter(({ isListener }) => isListener)) {
+			await Promise.race([started, sleep(MAX_START_WAIT_MS)]);
+			if (!this.#isRunning) break;
+			started = Promise.all([started, this.#spawn(member)]);
 		}
 		await started;
 	}
 
-	/** Lets every node save its work and end. Can be called any number of times. */
+	/** Lets every node save its work and exit. Can be called any number of times. */
 	close(): Promise<void> {
-		return (this.#stopped ??= this.#end());
+		this.#closing ??= this.#stopAll();
+		return this.#closing;
 	}
 
-	async #end(): Promise<void> {
-		this.#isClosed = true;
-		const running = this.members.flatMap(({ process }) => process ?? []);
-		for (const process of running) process.stop();
-		const ended = Promise.all([...running.map((process) => process.ended), this.#checks.close()]);
-		await Promise.race([ended, sleep(STOP_TIMEOUT_MS, undefined, { ref: false })]);
+	async #stopAll(): Promise<void> {
+		this.#isRunning = false;
+		for (const { process } of this.members) process?.stop();
+		const stopped = Promise.all([...this.members.flatMap(({ process }) => process?.ended ?? []), this.#checks.close()]);
+		await Promise.race([stopped, sleep(STOP_TIMEOUT_MS, undefined, { ref: false })]);
 		this.killAll();
 	}
 
-	/** Ends every node at once, for the moment at which this process exits. */
+	/** Kills every node immediately. It is synchronous, so it also works in an "exit" handler. */
 	killAll(): void {
-		this.#isClosed = true;
+		this.#isRunning = false;
 		for (const { process } of this.members) process?.kill();
 	}
 
-	/** Resolves when the node listens; rejects with a CommandError if it ends before that by itself. */
-	async #start(member: Member): Promise<void> {
-		const { port, endedAt } = member;
-		const log = this.#openLog(port);
+	/** Starts the process of a node. Resolves when it accepts connections, and rejects with a CommandError if it exits unexpectedly before that. */
+	async #spawn(member: Member): Promise<void> {
+		const { port } = member;
+		const isRestart = member.endedAt !== null;
+		const logPath = join(this.#config["data-dir"], `node-${port}.log`);
+		const log = this.#openLog(logPath, port);
 		const process = this.#dependencies.start(member, {
 			onLog: (line) => {
 				this.#output.logged(line);
 				log.write(`${line}\n`);
 			},
 			onStderr: log.write,
-			onHeld: (count) => this.setHeld(member, count),
+			onHeld: (count) => this.update(member, { heldMessages: count }),
 			onCheck: (request) => void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
 		});
-		if (endedAt === null) this.#output.say(`node ${port}: pid ${process.pid}, log in ${this.#logFile(port)}`);
-		this.setProcess(member, process);
-		const ended = process.ended.then((ending) => {
+		if (!isRestart) this.#output.say(`node ${port}: pid ${process.pid}, log in ${logPath}`);
+		this.update(member, { process, endedAt: null, restartsAt: null, heldMessages: null });
+		const ended = process.ended.then((exit) => {
 			log.close();
-			member.stderrEnd = ending.stderrEnd;
-			this.setProcess(member, null);
-			return ending;
+			this.update(member, { process: null, endedAt: Date.now() / 1_000, stderrTail: exit.stderrTail, heldMessages: null });
+			return exit;
 		});
-		if (await process.listens) {
-			if (endedAt !== null) this.#output.say(`node ${port}: started again, pid ${process.pid}`);
-			this.instruct(member);
-			return void ended.then((ending) => this.#afterEnd(member, ending));
+		if (await process.listening) {
+			if (isRestart) this.#output.say(`node ${port}: started again, pid ${process.pid}`);
+			this.sendConditions(member);
+			return void ended.then((exit) => this.#onExit(member, exit));
 		}
-		const ending = await ended;
-		if (ending.hasLeft === true) this.#afterEnd(member, ending);
-		else if (!this.#isClosed && !member.isKilled)
-			throw new CommandError(`node ${port} did not start: ${ending.stderrEnd.replace(/^gimps-node: /, "").trim() || `it ${ending.how}`}`);
+		const exit = await ended;
+		if (exit.hasLeftClass === true) this.#onExit(member, exit);
+		else if (this.#isRunning && !member.isKilled) {
+			const reason = exit.stderrTail.replace(/^gimps-node: /, "").trim() || `it ${exit.description}`;
+			throw new CommandError(`node ${port} did not start: ${reason}`);
+		}
 	}
 
-	/** Decides whether a node that was running is started again. */
-	#afterEnd(member: Member, { how, isClean, stderrEnd, hasLeft = false }: Ending): void {
-		const { port, isKilled } = member;
-		if (this.#isClosed) return;
-		if (hasLeft) return this.#output.say(`node ${port} left the class`);
-		if (isKilled) return this.#output.say(`node ${port} was killed from the page; it stays away until it is started there`);
-		if (!this.#config["exit-when-done"] || !isClean) return this.#startLater(member, `node ${port} ${how}`, stderrEnd);
+	/** Reports that a node has exited, and restarts it unless the exit was intended. */
+	#onExit(member: Member, exit: ExitStatus): void {
+		const { port } = member;
+		if (!this.#isRunning) return;
+		if (exit.hasLeftClass === true) return this.#output.say(`node ${port} left the class`);
+		if (member.isKilled) return this.#output.say(`node ${port} was killed from the page; it stays down until it is started there`);
+		const isFinished = this.#config["exit-when-done"] && exit.isSuccess;
+		if (!isFinished) return this.#scheduleRestart(member, `node ${port} ${exit.description}`, exit.stderrTail);
 		this.#output.say(`node ${port}: done`);
-		this.#done.add(member);
-		if (this.#done.size === this.members.length) this.#dependencies.allDone();
+		this.#finished.add(member);
+		if (this.#finished.size === this.members.length) this.#dependencies.allDone();
 	}
 
-	#startLater(member: Member, reason: string, stderrEnd = ""): void {
-		const details = stderrEnd === "" ? "" : `\n${stderrEnd.trim()}`;
-		this.#output.say(`${reason}; starting it again in ${RESTART_AFTER_MS / 1_000} s${details}`, "warn");
-		const startsAt = (Date.now() + RESTART_AFTER_MS) / 1_000;
-		this.setProcess(member, null, startsAt);
-		// Unless a user starts it earlier.
-		setTimeout(() => member.startsAt === startsAt && this.start(member.port), RESTART_AFTER_MS);
+	#scheduleRestart(member: Member, reason: string, stderrTail = ""): void {
+		this.#output.say(`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(), "warn");
+		const restartsAt = (Date.now() + RESTART_DELAY_MS) / 1_000;
+		this.update(member, { restartsAt });
+		// If a user starts the node earlier, member.restartsAt changes, which cancels this restart.
+		setTimeout(() => member.restartsAt === restartsAt && this.start(member.port), RESTART_DELAY_MS);
 	}
 
-	/** Ends a node at once, as a crash would. False if it does not run. */
+	/** Kills a node, to simulate a crash. Returns false if it is not running. */
 	kill(port: number): boolean {
-		const member = this.members.find((one) => one.port === port);
+		const member = this.members.find((candidate) => candidate.port === port);
 		if (member === undefined || member.process === null) return false;
 		member.isKilled = true;
 		return member.process.kill();
 	}
 
-	/** False if the node runs already. */
+	/** Starts a node that is down. Returns false if it is already running. */
 	start(port: number): boolean {
-		const member = this.members.find((one) => one.port === port);
-		if (member === undefined || member.process !== null || this.#isClosed) return false;
+		const member = this.members.find((candidate) => candidate.port === port);
+		if (member === undefined || member.process !== null || !this.#isRunning) return false;
 		member.isKilled = false;
-		this.#start(member).catch((error: Error) => this.#startLater(member, error.message));
+		this.#spawn(member).catch((error: Error) => this.#scheduleRestart(member, error.message));
 		return true;
 	}
 
-	/** Adds a node. False if there is no room. */
+	/** Adds a node and starts it. Returns false if the cluster is full. */
 	add(): boolean {
 		const port = this.addStopped();
 		return port !== null && this.start(port);
 	}
 
-	/** Adds a node without starting it. Returns its port, or null if there is no room. */
+	/** Adds a node without starting it. Returns its port, or null if the cluster is full. */
 	addStopped(): number | null {
 		const port = clusterPort(this.#config, this.members.length);
 		if (this.members.length === CLUSTER_NODES_MAX || port === this.#config.http) return null;
 		const member = this.#createMember(this.#choosePeers());
-		// The dashboard is opened before run(), with all nodes that the cluster has by then.
-		if (!this.#isClosed) this.#dependencies.added(addressOf(member));
+		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
+		if (this.#isRunning) this.#dependencies.added(addressOf(member));
 		return port;
 	}
 
 	/**
-	 * Chooses peers for a new node: running ones with the fewest links, in random order among equals, so that no node becomes the centre. In a network of
-	 * other people's programs, which may be broken, one of this program's own nodes is always among them.
+	 * Chooses the peers of a new node: the running nodes with the fewest links, with ties broken at random, so that no node becomes a hub. Users' programs
+	 * may be broken, so if the cluster also has nodes that run gimps-node, one of those is always chosen.
 	 */
 	#choosePeers(): number[] {
-		const linked = this.members.flatMap((member) => [...member.peers, ...member.peers.map(() => member.port)]);
+		const linkEnds = this.members.flatMap(({ port, peers }) => peers.flatMap((peer) => [port, peer]));
 		const candidates = this.members
-			.filter(({ process }) => process !== null || this.#isClosed)
-			.map(({ port, isOurs }) => ({ port, isOurs, links: linked.filter((one) => one === port).length + Math.random() }))
-			.toSorted((one, other) => one.links - other.links);
+			.filter(({ process }) => process !== null || !this.#isRunning)
+			.map(({ port, isOurs }) => ({ port, isOurs, links: linkEnds.filter((end) => end === port).length + Math.random() }))
+			.toSorted((a, b) => a.links - b.links);
 		const reliable = candidates.find(({ isOurs }) => isOurs);
-		const others = candidates.filter((candidate) => candidate !== reliable);
-		return [reliable ?? [], others]
-			.flat()
-			.slice(0, this.#config.links ?? 1)
-			.map(({ port }) => port);
+		const ranked = reliable === undefined ? candidates : [reliable, ...candidates.filter((candidate) => candidate !== reliable)];
+		return ranked.slice(0, this.#config.links ?? 1).map(({ port }) => port);
 	}
 
-	/** Opens the log file of a node. A node whose file cannot be opened runs without one. */
-	#openLog(port: number): { readonly write: (text: string) => void; readonly close: () => void } {
+	/** Opens the log file of a node. If that fails, the node runs without one. */
+	#openLog(path: string, port: number): { readonly write: (text: string) => void; readonly close: () => void } {
 		let file: number;
 		try {
-			file = openSync(this.#logFile(port), "a");
+			file = openSync(path, "a");
 		} catch (error) {
 			this.#output.say(`node ${port} runs without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
-		// The same line as a node writes if it keeps its log itself.
-		const reportLost = (lines: number): void =>
+		// When writing works again after a failure, the file gets the same warning that a standalone node would log.
+		const reportLostLines = (lines: number): void =>
 			write(`${JSON.stringify({ level: "warn", time: new Date(), node: port, lines, msg: "lines lost" })}\n`);
-		const write = lineWriter(file, { onRecovered: reportLost });
+		const write = lineWriter(file, { onRecovered: reportLostLines });
 		return { write, close: () => closeSync(file) };
-	}
-
-	#logFile(port: number): string {
-		return join(this.#config["data-dir"], `node-${port}.log`);
 	}
 }

@@ -1,139 +1,135 @@
-// What users do to the network of a running cluster from its page: delay its messages, pause and step through them, cut links and reconnect them.
-// Every node gets the same instructions, including one that starts later.
-import type { ConditionerMessage, LinkConditions } from "../../daemon/link-conditioner.ts";
+// The base class of Cluster (cluster.ts). It holds what the dashboard page shows and changes: the list of nodes, and the simulated network conditions.
+// Users can delay all messages, pause them and step through them, and cut and reconnect links. This class only sends the conditions to the nodes; each
+// node applies them to its own messages (daemon/link-conditioner.ts).
+import type { ConditionerMessage } from "../../daemon/link-conditioner.ts";
 import { type ClusterState, DELAY_MAX_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import type { NodeProcess } from "./node-process.ts";
 
-/** A node of the cluster, whether it runs or not. */
+/** A node of the cluster, whether it is running or not. */
 export interface Member {
-	/** The port on which the node listens, which is its id as well. */
+	/** The port on which the node listens, which is also its id. */
 	readonly port: number;
-	/** Port of the node's own HTTP server. */
+	/** The port of the node's HTTP server. */
 	readonly http: number;
-	/** Ports of the nodes that it is told to connect to. */
+	/** The ports of the nodes that it connects to when it starts. */
 	readonly peers: readonly number[];
-	/** It does not search, but only checks and forwards primes. */
+	/** A listener does not search; it only verifies and forwards the primes of others. */
 	readonly isListener: boolean;
-	/** In a network of other people's programs: whether it runs this program. */
+	/** In a cluster of users' programs: true if this node runs gimps-node instead (--ours). */
 	readonly isOurs: boolean;
-	/** Null while the node does not run. */
+	/** Null while the node is down. */
 	process: NodeProcess | null;
-	/** True after the node was killed from the page: it stays down until it is started from there. */
+	/** True after a user has killed the node from the page. It is then not restarted automatically. */
 	isKilled: boolean;
-	/** Unix seconds, as in ClusterNode. */
-	startsAt: number | null;
+	/** While the node is down: when it is going to be restarted and when it exited, in Unix seconds. */
+	restartsAt: number | null;
 	endedAt: number | null;
-	/** The end of what it wrote to stderr in its latest run. */
-	stderrEnd: string;
-	/** Messages held back during a pause; null until the node has reported a number. */
-	held: number | null;
+	/** The last text that it wrote to stderr before it exited. */
+	stderrTail: string;
+	/** How many messages it holds back during a pause; null until it has reported a number. */
+	heldMessages: number | null;
 }
 
 export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
-	readonly #listeners = new Set<() => void>();
-	/** Describes the class, if this cluster is one. */
+	readonly #subscribers = new Set<() => void>();
+	/** Set by `gimps-node class`: returns the students and their progress, for the page. */
 	lesson: (() => Lesson) | null = null;
+	/** `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };
 
 	get addresses(): NodeAddress[] {
 		return this.members.map(addressOf);
 	}
 
-	/** Records that a node runs in this process, or that it has ended. startsAt: Unix seconds of its next start; null if none is planned. */
-	protected setProcess(member: Member, process: NodeProcess | null, startsAt: number | null = null): void {
-		if (process !== null) member.endedAt = null;
-		else if (member.process !== null) member.endedAt = Date.now() / 1_000;
-		member.process = process;
-		member.startsAt = startsAt;
-		member.held = null;
-		this.notify();
-	}
-
-	/** Tells a node the current conditions. */
-	protected instruct({ port, process }: Member): void {
-		const { delay_ms: delayMs, is_paused: isPaused, cut } = this.#conditions;
-		const separated = cut.filter((pair) => pair.includes(port)).map(([one, other]) => (one === port ? other : one));
-		const conditions: LinkConditions = { delayMs, isPaused, cut: separated };
-		process?.send({ type: "conditions", conditions });
-	}
-
-	protected setHeld(member: Member, count: number): void {
-		member.held = count;
-		this.notify();
-	}
-
 	state(): ClusterState {
 		const { delay_ms, is_paused, cut } = this.#conditions;
-		const nodes = this.members.map(({ port, process, startsAt, endedAt, stderrEnd }) => ({
+		const nodes = this.members.map(({ port, process, restartsAt, endedAt, stderrTail }) => ({
 			id: port,
 			pid: process?.pid ?? null,
-			starts_at: startsAt,
+			starts_at: restartsAt,
 			ended_at: endedAt,
-			...(process === null && stderrEnd !== "" ? { last_words: stderrEnd } : {}),
+			...(process === null && stderrTail !== "" && { last_words: stderrTail }),
 		}));
 		const lesson = this.lesson === null ? {} : { lesson: this.lesson() };
-		return { nodes, delay_ms, is_paused, under_way: is_paused ? this.#countHeld() : null, cut, ...lesson };
+		return { nodes, delay_ms, is_paused, under_way: is_paused ? this.#countHeldMessages() : null, cut, ...lesson };
 	}
 
-	onChange(listener: () => void): () => void {
-		this.#listeners.add(listener);
-		return () => this.#listeners.delete(listener);
+	/** Calls the subscriber whenever state() changes. Returns a function that unsubscribes. */
+	onChange(subscriber: () => void): () => void {
+		this.#subscribers.add(subscriber);
+		return () => this.#subscribers.delete(subscriber);
 	}
 
 	notify(): void {
-		for (const listener of this.#listeners) listener();
+		for (const subscriber of this.#subscribers) subscriber();
 	}
 
 	delay(ms: number): void {
-		this.#change({ delay_ms: Math.min(Math.max(0, Math.round(ms)), DELAY_MAX_MS) });
+		this.#setConditions({ delay_ms: Math.min(Math.max(0, Math.round(ms)), DELAY_MAX_MS) });
 	}
 
 	pause(): void {
-		for (const member of this.members) member.held = null;
-		this.#change({ is_paused: true });
+		for (const member of this.members) member.heldMessages = null;
+		this.#setConditions({ is_paused: true });
 	}
 
 	resume(): void {
-		this.#change({ is_paused: false });
+		this.#setConditions({ is_paused: false });
 	}
 
-	/** Delivers the messages that are held back. If there are none, each node runs the routines that are due by now. */
+	/** During a pause: delivers the messages that are held back. If there are none, each node runs its overdue timers instead. */
 	step(): void {
 		if (!this.#conditions.is_paused) return;
-		const message: ConditionerMessage = this.#countHeld() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };
+		const message: ConditionerMessage = this.#countHeldMessages() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };
 		for (const { process } of this.members) process?.send(message);
 	}
 
-	/** One of the two may be a node that does not belong to the cluster. False if neither does, or if the link is cut already. */
-	cut(one: number, other: number): boolean {
-		if (one === other || !this.members.some(({ port }) => port === one || port === other) || this.#isCut(one, other)) return false;
-		this.#change({ cut: [...this.#conditions.cut, [Math.min(one, other), Math.max(one, other)]] });
+	/** Cuts the link between two nodes, at least one of which must belong to the cluster. Returns false if nothing changed. */
+	cut(a: number, b: number): boolean {
+		if (a === b || !this.members.some(({ port }) => port === a || port === b) || this.#isCut(a, b)) return false;
+		this.#setConditions({ cut: [...this.#conditions.cut, [Math.min(a, b), Math.max(a, b)]] });
 		return true;
 	}
 
-	mend(one: number, other: number): boolean {
-		if (!this.#isCut(one, other)) return false;
-		this.#change({ cut: this.#conditions.cut.filter((pair) => !(pair.includes(one) && pair.includes(other))) });
+	/** Reconnects two nodes whose link was cut. Returns false if it was not cut. */
+	mend(a: number, b: number): boolean {
+		if (!this.#isCut(a, b)) return false;
+		this.#setConditions({ cut: this.#conditions.cut.filter((pair) => !(pair.includes(a) && pair.includes(b))) });
 		return true;
 	}
 
-	#isCut(one: number, other: number): boolean {
-		return this.#conditions.cut.some((pair) => pair.includes(one) && pair.includes(other));
-	}
-
-	/** Null until a node has reported a number. */
-	#countHeld(): number | null {
-		const counts = this.members.flatMap(({ held }) => held ?? []);
-		return counts.length === 0 ? null : counts.reduce((sum, count) => sum + count, 0);
-	}
-
-	#change(change: Partial<ClusterState>): void {
-		this.#conditions = { ...this.#conditions, ...change };
-		for (const member of this.members) this.instruct(member);
+	protected update(member: Member, changes: Partial<Member>): void {
+		Object.assign(member, changes);
 		this.notify();
 	}
+
+	/** Sends the current conditions to a node. Called after every change, and whenever a node starts. */
+	protected sendConditions({ port, process }: Member): void {
+		const { delay_ms: delayMs, is_paused: isPaused, cut } = this.#conditions;
+		process?.send({ type: "conditions", conditions: { delayMs, isPaused, cut: nodesCutOffFrom(port, cut) } });
+	}
+
+	#setConditions(changes: Partial<ClusterState>): void {
+		this.#conditions = { ...this.#conditions, ...changes };
+		for (const member of this.members) this.sendConditions(member);
+		this.notify();
+	}
+
+	#isCut(a: number, b: number): boolean {
+		return this.#conditions.cut.some((pair) => pair.includes(a) && pair.includes(b));
+	}
+
+	/** Returns null until at least one node has reported a number. */
+	#countHeldMessages(): number | null {
+		const counts = this.members.flatMap(({ heldMessages }) => heldMessages ?? []);
+		return counts.length === 0 ? null : counts.reduce((sum, count) => sum + count, 0);
+	}
+}
+
+export function nodesCutOffFrom(id: number, cutLinks: ClusterState["cut"]): number[] {
+	return cutLinks.filter((pair) => pair.includes(id)).map(([a, b]) => (a === id ? b : a));
 }
 
 export function addressOf({ port, http }: Member): NodeAddress {

@@ -1,5 +1,5 @@
-// A node as the cluster that supervises it sees it: this program's own daemon in a child process (in this file), another program on this machine
-// (../programs/programs.ts), or a student's program on another machine (../programs/classroom.ts).
+// NodeProcess is the handle through which a cluster supervises one node. This file implements it for our own daemon, which runs as a child process.
+// ../programs/programs.ts implements it for users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
 import { IN_CLUSTER, type StartReport } from "../../cli/run.ts";
@@ -11,109 +11,101 @@ import type { Member } from "./conditions.ts";
 
 export interface NodeProcess {
 	readonly pid: number;
-	/** Resolves with true once the node listens, and with false if it ended before that. */
-	readonly listens: Promise<boolean>;
-	/** Resolves once the node has ended and all its output has been read. Never rejects. */
-	readonly ended: Promise<Ending>;
-	/** Ignored by a node that has ended. */
+	/** Resolves with true once the node accepts connections, or with false if it exits before that. */
+	readonly listening: Promise<boolean>;
+	/** Resolves once the node has exited and all its output has been read. Never rejects. */
+	readonly ended: Promise<ExitStatus>;
+	/** Does nothing if the node has exited. */
 	send(message: ConditionerMessage | CheckAnswer): void;
-	/** Asks the node to save its work and end. */
+	/** Asks the node to save its work and exit. */
 	stop(): void;
-	/** Ends the node at once, with every process that it started. False if it has ended already. */
+	/** Kills the node and every process that it started. Returns false if it has already exited. */
 	kill(): boolean;
 }
 
-export interface Ending {
-	/** Such as "was ended by SIGKILL". */
-	readonly how: string;
-	/** True after exit code 0. */
-	readonly isClean: boolean;
-	/** The end of what it wrote to stderr, or why it could not be started. */
-	readonly stderrEnd: string;
-	/** True for a student who left: nobody else can start that program again. */
-	readonly hasLeft?: boolean;
+export interface ExitStatus {
+	/** Completes a sentence that begins with "the node", for example "was ended by SIGKILL". */
+	readonly description: string;
+	/** True if the exit code was 0. */
+	readonly isSuccess: boolean;
+	/** The last text that it wrote to stderr, or the reason why it could not be started. */
+	readonly stderrTail: string;
+	/** True if this is the node of a student who has disconnected. The cluster cannot restart it. */
+	readonly hasLeftClass?: boolean;
 }
 
 export interface NodeEvents {
-	/** A line of the node's log, without its newline. */
+	/** Receives each line of the node's log, without the newline. */
 	readonly onLog: (line: string) => void;
-	/** Text that a program wrote to stderr. Our own daemon writes there only why it ended. */
+	/** Receives what a user's program writes to stderr. Not called for our own daemon. */
 	readonly onStderr: (text: string) => void;
-	/** The number of messages that a pause holds back at this node. */
+	/** Receives the number of messages that the node holds back while the cluster is paused. */
 	readonly onHeld: (count: number) => void;
-	/** The node wants an exponent tested, and expects the answer by send(). */
+	/** Called when the node asks the cluster to test an exponent. It expects the result through send(). */
 	readonly onCheck: (request: CheckRequest) => void;
 }
 
 const IS_WINDOWS = process.platform === "win32";
-/** Many nodes share a machine. Each takes a fifth less memory if V8 collects garbage more often, with fewer threads, and glibc keeps one heap. */
-const FRUGAL = { flags: ["--max-semi-space-size=1", "--v8-pool-size=1"], environment: { MALLOC_ARENA_MAX: "1" } };
-/** A throttled node has time enough: without V8's optimising compilers it takes 3 MB less. */
+/** Many nodes share one machine. Each needs a fifth less memory if V8 collects garbage more often and with fewer threads, and glibc uses a single heap. */
+const LOW_MEMORY = { flags: ["--max-semi-space-size=1", "--v8-pool-size=1"], environment: { MALLOC_ARENA_MAX: "1" } };
+/** A throttled node does not need speed, and saves 3 MB without V8's optimising compilers. */
 const THROTTLED_FLAGS = ["--no-opt", "--no-maglev"];
-/** Kept from the end of what a node writes to stderr. */
-const LAST_CHARACTERS = 4_096;
+export const OUTPUT_TAIL_CHARACTERS = 4_096;
 
-/**
- * Starts our own daemon as a member of a cluster. shared: the options that all nodes have in common. It ends by itself when this process ends, since
- * their IPC channel closes.
- */
-export function startOwnNode(
-	{ port, http, peers, isListener }: Member,
-	{ links, throttle }: ClusterConfig,
-	shared: ReadonlyMap<string, string>,
-	{ onLog, onHeld, onCheck }: NodeEvents,
-): NodeProcess {
+/** Starts our own daemon, with the options that all nodes share. It exits when this process does, because their IPC channel closes. */
+export function startOwnNode(member: Member, config: ClusterConfig, shared: ReadonlyMap<string, string>, events: NodeEvents): NodeProcess {
+	const { port, http, peers } = member;
 	const options = new Map([["port", String(port)], ["peers", peers.join()], ...shared, ["http", String(http)]]);
-	// A node keeps as many links as it was given peers: it replaces a link that it loses, and the picture keeps its shape.
-	if (links !== null) options.set("links", String(peers.length));
-	if (isListener) options.set("workers", "0");
-	const args = [...options].flatMap(([name, text]) => (text === "" ? [] : [`--${name}=${text}`]));
-	// The cluster has read these variables for itself: GIMPS_NODE_HTTP, for example, is the port of its dashboard.
+	// A node maintains as many links as it has initial peers, so the network keeps its shape when a lost link is replaced.
+	if (config.links !== null) options.set("links", String(peers.length));
+	if (member.isListener) options.set("workers", "0");
+	const args = [...options].flatMap(([name, value]) => (value === "" ? [] : [`--${name}=${value}`]));
+	// The GIMPS_NODE_* variables are meant for the cluster, so the child must not inherit them: GIMPS_NODE_HTTP, for example, is the dashboard's port.
 	const environment = Object.entries(process.env).filter(([name]) => !name.startsWith(environmentName("")));
 	const child = fork(process.argv[1]!, ["run", ...args], {
 		stdio: ["ignore", "pipe", "pipe", "ipc"],
-		// A console that is closed would otherwise end the node before it can save its work.
+		// Otherwise closing the console window would kill the node before it can save its work.
 		detached: IS_WINDOWS,
-		execArgv: [...process.execArgv, ...FRUGAL.flags, ...(throttle < 100 ? THROTTLED_FLAGS : [])],
-		env: { ...FRUGAL.environment, ...Object.fromEntries(environment), [IN_CLUSTER]: "yes" },
+		execArgv: [...process.execArgv, ...LOW_MEMORY.flags, ...(config.throttle < 100 ? THROTTLED_FLAGS : [])],
+		env: { ...LOW_MEMORY.environment, ...Object.fromEntries(environment), [IN_CLUSTER]: "yes" },
 	});
-	createInterface({ input: child.stdout! }).on("line", onLog);
-	const ended = endingOf(child);
-	const listens = Promise.withResolvers<boolean>();
-	void ended.then(() => listens.resolve(false));
+	createInterface({ input: child.stdout! }).on("line", events.onLog);
+	const ended = waitForExit(child);
+	const listening = Promise.withResolvers<boolean>();
+	void ended.then(() => listening.resolve(false));
 	child.on("message", (message: StartReport | HeldReport | CheckRequest) => {
-		if (message.type === "ready") listens.resolve(true);
-		else if (message.type === "held") onHeld(message.count);
-		else onCheck(message);
+		if (message.type === "ready") listening.resolve(true);
+		else if (message.type === "held") events.onHeld(message.count);
+		else events.onCheck(message);
 	});
 	return {
 		pid: child.pid ?? 0,
-		listens: listens.promise,
+		listening: listening.promise,
 		ended,
 		send: (message) => void (child.connected && child.send(message, () => {})),
-		// On Windows every signal ends a process at once; a closed channel lets it save its work.
+		// On Windows every signal kills a process immediately. Closing the IPC channel lets the node save its work first.
 		stop: () => void (IS_WINDOWS && child.connected ? child.disconnect() : child.kill("SIGTERM")),
 		kill: () => child.kill("SIGKILL"),
 	};
 }
 
-/** Reads a child's stderr, and resolves when the child has ended and all its output has been read, also if it could not be started. */
-export function endingOf(child: ChildProcess, onStderr: (text: string) => void = () => {}): Promise<Ending> {
-	let stderrEnd = "";
-	const read = (text: string): void => {
-		stderrEnd = (stderrEnd + text).slice(-LAST_CHARACTERS);
-		onStderr(text);
+/** Collects the child's stderr. Resolves when the child has exited and all its output has been read, or when it has failed to start. */
+export function waitForExit(child: ChildProcess, onStderr?: (text: string) => void): Promise<ExitStatus> {
+	let stderrTail = "";
+	const collect = (text: string): void => {
+		stderrTail = (stderrTail + text).slice(-OUTPUT_TAIL_CHARACTERS);
+		onStderr?.(text);
 	};
-	child.stderr!.setEncoding("utf8").on("data", read);
-	child.on("error", ({ message }) => read(message));
+	child.stderr!.setEncoding("utf8").on("data", collect);
+	child.on("error", ({ message }) => collect(message));
 	return new Promise((resolve) => {
 		child.once("close", (code, signal) => {
-			const how = child.pid === undefined ? `could not be started: ${stderrEnd}` : howEnded(code, signal);
-			resolve({ how, isClean: code === 0, stderrEnd });
+			const description = child.pid === undefined ? `could not be started: ${stderrTail}` : describeExit(code, signal);
+			resolve({ description, isSuccess: code === 0, stderrTail });
 		});
 	});
 }
 
-export function howEnded(code: number | null, signal: string | null): string {
+export function describeExit(code: number | null, signal: string | null): string {
 	return signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`;
 }

@@ -1,27 +1,26 @@
-// The tests that the nodes of a cluster ask for, to check each other's primes (daemon/shared-checks.ts). One compute process does each of them once for all
-// nodes.
+// Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run the same tests on the same machine. Instead they
+// ask the cluster (see daemon/shared-checks.ts), which tests each exponent once and caches the result.
 import type { Engine, TestResult } from "../../engine/engine.ts";
 
-/** How many results are remembered. */
-const RESULTS_MAX = 1_000;
+const MAX_CACHED_RESULTS = 1_000;
 
 export function createSharedChecks(nice: number) {
 	const results = new Map<number, Promise<TestResult | null>>();
-	/** Started by the first test. */
-	let starting: Promise<Engine> | undefined;
+	/** The engine is started for the first test. */
+	let engine: Promise<Engine> | undefined;
 	const test = async (exponent: number): Promise<TestResult | null> => {
 		const { createEngine } = await import("../../engine/create-engine.ts");
-		const engine = await (starting ??= createEngine({ workers: 1, threads: 1, nice, idleSeconds: 2 }));
-		return engine.test(exponent).catch(() => null);
+		engine ??= createEngine({ workers: 1, threads: 1, nice, idleSeconds: 2 });
+		return (await engine).test(exponent).catch(() => null);
 	};
 	return {
-		/** Resolves with null if the test failed: the node then does it itself. */
+		/** Resolves with null if the test could not be completed. The node then runs it itself. */
 		resultOf: (exponent: number): Promise<TestResult | null> => {
 			const result = results.get(exponent) ?? test(exponent);
-			if (results.size >= RESULTS_MAX) results.clear();
+			if (results.size >= MAX_CACHED_RESULTS) results.clear();
 			results.set(exponent, result);
 			return result;
 		},
-		close: async (): Promise<void> => (await starting)?.close(),
+		close: async (): Promise<void> => (await engine)?.close(),
 	};
 }

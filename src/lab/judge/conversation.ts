@@ -1,36 +1,37 @@
-// The transcript of a trial: every message between the node under test and the peers that the judge plays, in order and with its time.
+// The transcript of one test scenario of the judge (a "trial", see trial.ts): every line between the node under test and the judge's fake peers, in order
+// and with its time. Checks search it for the messages that they expect, and a failed check shows the relevant entries to the user.
 import type { AnyMessage, PrimeMessage } from "../../protocol/messages/kinds.ts";
 import { mistakeIn, type Received } from "../../protocol/messages/parse.ts";
 
-/** A message, or the opening or end of a link. */
+/** One event on a link. All fields but `parsed` are public, as part of the report of `judge --json`. */
 export interface Entry {
 	/** Milliseconds since the trial began. */
 	readonly at: number;
 	readonly by: "node" | "judge";
-	/** The id of the peer that the judge plays, and the number of the link. */
+	/** The id of the fake peer, and the number of the link. */
 	readonly peer: number;
 	readonly link: number;
+	/** Whether a line was sent, the link was opened, or the link was closed. */
 	readonly what: "says" | "dials" | "hangs up";
 	readonly text: string;
-	/** The parsed line, if the node sent it; else null. */
+	/** The parsed line, if the node sent it; otherwise null. */
 	readonly parsed: Received | null;
 }
 
 export class Conversation {
 	readonly #clock: () => number;
-	readonly #began: number;
+	readonly #startedAt: number;
 	readonly entries: Entry[] = [];
-	/** The number of links so far. */
-	links = 0;
+	nextLinkNumber = 0;
 
 	constructor(clock: () => number) {
 		this.#clock = clock;
-		this.#began = clock();
+		this.#startedAt = clock();
 	}
 
 	/** Milliseconds since the trial began. */
 	now(): number {
-		return this.#clock() - this.#began;
+		return this.#clock() - this.#startedAt;
 	}
 
 	add(entry: Omit<Entry, "at">): Entry {
@@ -40,13 +41,9 @@ export class Conversation {
 	}
 }
 
+/** Returns null unless the entry is a valid message from the node. */
 export function messageOf(entry: Entry): AnyMessage | null {
 	return entry.parsed?.kind === "message" ? entry.parsed.message : null;
-}
-
-/** The entries with a message of this type that came after this time. */
-export function ofType(entries: readonly Entry[], type: "PING" | "PONG" | "PRIME", after = 0): Entry[] {
-	return entries.filter((entry) => entry.at > after && messageOf(entry)?.msg_type === type);
 }
 
 export function primeOf(entry: Entry): PrimeMessage | null {
@@ -54,8 +51,9 @@ export function primeOf(entry: Entry): PrimeMessage | null {
 	return message?.msg_type === "PRIME" ? message : null;
 }
 
-/** What is wrong with a line that is not a valid message. */
-export function faultOf({ parsed, text }: Entry): string {
-	if (parsed?.kind !== "fault") return "not of this protocol";
-	return [parsed.fault.code, "field" in parsed.fault ? parsed.fault.field : [], mistakeIn(text) ?? []].flat().join(": ");
+/** Explains to the user why a line is not a valid message. */
+export function explainInvalid({ parsed, text }: Entry): string {
+	if (parsed?.kind !== "fault") return "its msg_type is unknown";
+	const field = "field" in parsed.fault ? parsed.fault.field : undefined;
+	return [parsed.fault.code, field, mistakeIn(text)].filter((part) => part !== undefined).join(": ");
 }

@@ -1,38 +1,39 @@
-// What a trial runs on: a clock, connections, and the program under test. this-machine.ts has the real ones, simulated.ts those in virtual time.
+// What the judge's test scenarios (trial.ts) need from their environment: a clock, connections, and a way to start the node under test.
+// this-machine.ts implements this with real time, TCP and processes; simulated.ts implements it in virtual time.
 
 export interface TrialDependencies {
-	/** In milliseconds. Only differences count. */
+	/** Milliseconds since an arbitrary moment. */
 	readonly now: () => number;
 	/** Rejects if the trial is aborted. */
 	readonly sleep: (ms: number) => Promise<void>;
-	/** A condition that the trial waits for is evaluated this often. */
-	readonly lookEveryMs: number;
-	/** Rejects with the system's error if nothing accepts the connection. */
+	/** How often a trial evaluates a condition that it is waiting for. */
+	readonly pollIntervalMs: number;
+	/** Rejects if nothing accepts the connection. */
 	readonly connect: (port: number) => Promise<Connection>;
-	/** Resolves once the port accepts connections, with a function that closes it. */
-	readonly listen: (port: number, accept: (connection: Connection) => void) => Promise<() => void>;
-	readonly start: (port: number, peers: readonly number[]) => Program;
+	/** Resolves once the port accepts connections, with a function that stops listening. */
+	readonly listen: (port: number, onConnection: (connection: Connection) => void) => Promise<() => void>;
+	readonly start: (port: number, peers: readonly number[]) => NodeUnderTest;
 	readonly canConnect: (port: number) => Promise<boolean>;
-	/** What to tell a user while nothing accepts connections on the port. since: "yet", or "after 20 s". */
-	readonly whyUnreached: (port: number, since: string) => Promise<string>;
+	/** Returns a hint for the user whose node cannot be reached. `when` goes into the sentence, for example "yet" or "after 20 s". */
+	readonly explainUnreachable: (port: number, when: string) => Promise<string>;
 }
 
 /** One TCP connection, or its equivalent in virtual time. */
 export interface Connection {
-	/** Called once, when the connection opens. onEnd may be called more than once. */
+	/** Starts reading. Call it once, as soon as the connection opens. `onEnd` may be called more than once. */
 	readonly read: (onBytes: (bytes: Uint8Array) => void, onEnd: () => void) => void;
 	readonly write: (bytes: string | Uint8Array) => void;
 	readonly close: () => void;
 }
 
-/** The node under test. */
-export interface Program {
-	/** How it ended, in words; null while it runs. */
+/** One run of the user's program. */
+export interface NodeUnderTest {
+	/** How it exited, for example "ended with exit code 1"; null while it is running. */
 	readonly ending: string | null;
-	/** Whether it ended by itself; null until the judge ends it. */
+	/** Null until stop() is called. Then true if it had already exited by that time. */
 	readonly isCrashed: boolean | null;
 	readonly stdout: string;
 	readonly stderr: string;
-	/** Ends it with this signal, and then everything that it started. May be called any number of times. */
-	readonly end: (signal: "SIGTERM" | "SIGKILL") => Promise<void>;
+	/** Sends it this signal, and then kills everything that it started. May be called any number of times. */
+	readonly stop: (signal: "SIGTERM" | "SIGKILL") => Promise<void>;
 }

@@ -1,309 +1,283 @@
-// Tests copies of a user's node as a network, for levels 8 to 11 of the course: which nodes receive a test broadcast, how soon, and how many messages that
-// takes, first undisturbed, then while links are cut and nodes come and go. Counts all messages but PING and PONG. Ends every program that it started.
+// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node as a network, and measures how well they gossip.
+// It injects test broadcasts (harmless PRIMEs, see ../programs/relay.ts), and records for each which nodes receive it, how soon, and how many messages
+// that takes. The first phase is undisturbed. In the second, links are cut and nodes are killed and restarted (churn).
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LogEntry } from "../../http/contract.ts";
+import type { LogEntry, MessageEntry } from "../../http/contract.ts";
 import { dealPorts } from "../../platform/free-ports.ts";
+import { nodesCutOffFrom } from "../cluster/conditions.ts";
 import { type Program, Programs } from "../programs/programs.ts";
 import { givenPeers } from "../programs/topology.ts";
-import { PORTS, TRIAL_PORTS } from "./trial.ts";
+import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
 
-const NODES = 25;
-/** Each node is started with about this many peers. */
-const GIVEN_PEERS = 3;
-/** How long a message takes from one node to another. */
-const LINK_MS = 100;
-/** High enough that no message ends by its ttl. */
-const HOPS = 12;
-/** Measured messages in each part, one after another, from different nodes. */
-const MESSAGES = 5;
-/** Before anything is measured, each node originates one message, so that every node knows all others, as in a network that has run for a day. */
-const INTRODUCTION_MS = 150;
-/** Time for the nodes to connect to those they have learned of. */
-const SETTLE_MS = 6_000;
-/** Enough for nodes that forward a message at once. */
-const CALM_MS = 3_000;
-/** Enough for nodes that missed a message to ask for it after a later PING. */
-const STORM_MS = 12_000;
-/** A message is over if no node has sent anything for this long. */
+const NODE_COUNT = 25;
+const INITIAL_LINKS = 3;
+const LINK_DELAY_MS = 100;
+/** The ttl of test broadcasts: high enough to reach every node. */
+const BROADCAST_HOPS = 12;
+const BROADCASTS_PER_PHASE = 5;
+/** Before the measurements, one node after another originates a broadcast, so that all nodes know each other, as in a network that has run for a day. */
+const WARM_UP_INTERVAL_MS = 150;
+/** How long the nodes then get to connect to the peers that they have learned of. */
+const CONNECT_MS = 6_000;
+/** How long a broadcast may take. With churn, nodes that missed it get enough time to recover it after a later PING. */
+const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
+/** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
-/** One of this many links is cut. */
-const CUT_ONE_OF = 10;
-const LOOK_EVERY_MS = 20;
-/** If this many nodes find the same prime within IN_STEP_MS, that is not by chance: their searches began at the same time. */
-const NODES_IN_STEP = 10;
-/** The random delay with which the base protocol starts each routine. */
-const IN_STEP_MS = 2_000;
+const POLL_INTERVAL_MS = 20;
+/** If this many nodes find the same prime within JITTER_MS, their searches must have started at the same time. */
+const MIN_LOCKSTEP_NODES = 10;
+/** The report names up to this many nodes that missed a broadcast, and otherwise only counts them. */
+const MAX_NAMED_NODES = 5;
 
 /** How one test broadcast spread. */
-interface Spread {
-	readonly from: number;
-	/** The nodes that should have received it and did not. */
-	readonly missed: readonly number[];
+interface Measurement {
+	readonly origin: number;
+	/** The running nodes that did not receive it. */
+	readonly missing: Set<number>;
 	/** The last node that received it, and how long that took. */
-	readonly last: number;
-	readonly lastMs: number;
-	/** Messages for each node of the network. */
-	readonly messages: number;
-	/** PRIMEs about other primes that were sent meanwhile. They do not count, but may delay the message. */
-	readonly others: number;
+	lastNode: number;
+	latencyMs: number;
+	/** All messages that were sent meanwhile, except PINGs, PONGs and unrelated PRIMEs. */
+	messages: number;
+	/** Other PRIMEs that were sent meanwhile. They are not part of the cost, but may have delayed the broadcast. */
+	unrelatedPrimes: number;
 }
 
-/** One of the levels 8 to 11, and the figures that gimps-node's own nodes reach. */
-export interface Target {
+/** The result for one level. The field names are public, as part of the output of --json. */
+interface LevelResult {
 	readonly level: number;
 	readonly sentence: string;
 	readonly passed: boolean;
+	/** The figure that the user's node reached. */
 	readonly yours: string;
-	/** What nodes of gimps-node (--search alone) reach. */
+	/** For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full mesh (test/lab/judge/solutions/node.py). */
 	readonly ours: string;
-	/** What the course's complete node (test/lab/judge/solutions/node.py) reaches: it connects to all others and forwards each message to all. */
 	readonly flood: string;
 }
 
-interface NetworkVerdict {
-	readonly levels: readonly Target[];
-	/** What the judge observed: a line for each message that it measured, and a cause if it knows one. */
-	readonly saw: readonly string[];
-}
-
-function targetsOf(calm: readonly Spread[], storm: readonly Spread[]): Target[] {
-	const undisturbed = figuresOf(calm);
-	const disturbed = figuresOf(storm);
-	const { usualMs, cost } = undisturbed;
-	const isAll = undisturbed.reached === "all";
-	const inStorm = `${disturbed.reached}, ${(disturbed.usualMs / 1_000).toFixed(1)} s, ${disturbed.cost.toFixed(1)} messages`;
-	const rows = [
-		[8, "All nodes receive a message.", isAll, undisturbed.reached, "all", "all"],
-		[
-			9,
-			"The last node receives it within 500 ms, with 100 ms a link.",
-			isAll && usualMs <= 500,
-			`${usualMs.toFixed()} ms`,
-			"280 ms",
-			"110 ms",
-		],
-		[10, "It takes at most 15 messages for each node.", isAll && cost <= 15, cost.toFixed(1), "12.7", "23.0"],
-		[
-			11,
-			"All receive it while a tenth of the links is cut, and nodes come and go.",
-			disturbed.reached === "all",
-			inStorm,
-			"all, 0.3 s, 11.4 messages",
-			"all, 0.3 s, 18.2 messages",
-		],
-	] as const;
-	return rows.map(([level, sentence, passed, yours, ours, flood]) => ({ level, sentence, passed, yours, ours, flood }));
-}
-
-/** usualMs: the median time until the last node received the message; cost: messages for each node. */
-function figuresOf(spreads: readonly Spread[]) {
-	const missed = Math.max(...spreads.map((spread) => spread.missed.length));
-	const times = spreads.map(({ lastMs }) => lastMs).toSorted((one, other) => one - other);
-	return {
-		reached: missed === 0 ? "all" : `${missed} missed it`,
-		usualMs: times[Math.floor(times.length / 2)]!,
-		cost: spreads.reduce((sum, { messages }) => sum + messages, 0) / spreads.length,
-	};
-}
-
-/** More nodes are only counted. */
-const NAMED_NODES = 5;
-
-function describe({ from, missed, lastMs, last, messages, others }: Spread): string {
-	const who = missed.length > NAMED_NODES ? `${missed.length} nodes` : missed.join(", ");
-	const end = missed.length > 0 ? `${who} did not receive it` : `${last} received it last, after ${lastMs.toFixed()} ms`;
-	const meanwhile = others > 0 ? `; meanwhile ${others} messages about other primes` : "";
-	return `from node ${from}: ${end}; ${messages.toFixed(1)} messages for each node${meanwhile}`;
-}
+const LEVELS = {
+	8: { sentence: "All nodes receive a message.", ours: "all", flood: "all" },
+	9: { sentence: "The last node receives it within 500 ms, with 100 ms per link.", ours: "280 ms", flood: "110 ms" },
+	10: { sentence: "It takes at most 15 messages per node.", ours: "12.7", flood: "23.0" },
+	11: {
+		sentence: "All nodes receive it while a tenth of the links are cut, and nodes come and go.",
+		ours: "all, 0.3 s, 11.4 messages",
+		flood: "all, 0.3 s, 18.2 messages",
+	},
+};
 
 export class NetworkFailure extends Error {
 	override readonly name = "NetworkFailure";
 }
 
 interface NetworkOptions {
-	/** The program and its arguments, with {port}, {peers} and {folder} in them. */
+	/** Starts one node. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
 	readonly startWithinMs: number;
 	readonly signal: AbortSignal;
-	/** Receives lines for the user. */
+	/** Receives progress messages and warnings for the user. */
 	readonly report: (line: string) => void;
 }
 
-export async function judgeNetwork(options: NetworkOptions): Promise<NetworkVerdict> {
+/** Returns the result of each level, and in `saw` one line for each broadcast, followed by any advice. Always kills the nodes that it started. */
+export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
-	// Rows of one length: those of trials that run at the same time do not overlap them.
-	const ports = dealPorts(TRIAL_PORTS, PORTS);
-	const network = new TestNetwork(options, { basePort: await ports.row(), folder });
-	options.report(`${NODES} copies, each started with about ${GIVEN_PEERS} peers, ${LINK_MS} ms a link; about a minute`);
+	// Ports are reserved in the same way as for the other levels, so that several judges can run at the same time.
+	const ports = dealPorts(PORTS_PER_TRIAL, PORT_RANGE);
+	const network = new TestNetwork(options, await ports.row(), folder);
+	options.report(`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`);
 	try {
-		await network.begin();
-		const calm = await network.measure(CALM_MS, async () => {});
-		options.report("now a tenth of the links is cut, and nodes come and go");
-		network.cutSome();
-		const storm = await network.measure(STORM_MS, (round) => network.replace(round));
-		const saw = [...calm.map((spread) => `levels 8 to 10, ${describe(spread)}`), ...storm.map((spread) => `level 11, ${describe(spread)}`)];
-		return { levels: targetsOf(calm, storm), saw: [...saw, ...network.searchedInStep()] };
+		await network.start();
+		const undisturbed: Measurement[] = [];
+		for (let round = 0; round < BROADCASTS_PER_PHASE; round++) undisturbed.push(await network.measure(round, TIMEOUT_MS.undisturbed));
+		options.report("now a tenth of the links are cut, and nodes come and go");
+		network.cutEveryTenthLink();
+		const withChurn: Measurement[] = [];
+		for (let round = 0; round < BROADCASTS_PER_PHASE; round++) {
+			await network.churn(round);
+			withChurn.push(await network.measure(round, TIMEOUT_MS.churn));
+		}
+		const saw = [...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`), ...withChurn.map((m) => `level 11, ${describe(m)}`)];
+		return { levels: grade(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
 	} finally {
-		network.end();
+		network.stop();
 		ports.close();
 		rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 	}
 }
 
+function grade(undisturbed: readonly Measurement[], withChurn: readonly Measurement[]): LevelResult[] {
+	const { reached, medianMs, messagesPerNode } = summarise(undisturbed);
+	const churn = summarise(withChurn);
+	const churnFigures = `${churn.reached}, ${(churn.medianMs / 1_000).toFixed(1)} s, ${churn.messagesPerNode.toFixed(1)} messages`;
+	return [
+		{ level: 8, ...LEVELS[8], passed: reached === "all", yours: reached },
+		{ level: 9, ...LEVELS[9], passed: reached === "all" && medianMs <= 500, yours: `${medianMs.toFixed()} ms` },
+		{ level: 10, ...LEVELS[10], passed: reached === "all" && messagesPerNode <= 15, yours: messagesPerNode.toFixed(1) },
+		{ level: 11, ...LEVELS[11], passed: churn.reached === "all", yours: churnFigures },
+	];
+}
+
+/** Returns the worst coverage, the median latency and the mean cost of the broadcasts. */
+function summarise(measurements: readonly Measurement[]) {
+	const maxMissing = Math.max(...measurements.map(({ missing }) => missing.size));
+	const latencies = measurements.map(({ latencyMs }) => latencyMs).toSorted((a, b) => a - b);
+	return {
+		reached: maxMissing === 0 ? "all" : `${maxMissing} missed it`,
+		medianMs: latencies[Math.floor(latencies.length / 2)]!,
+		messagesPerNode: measurements.reduce((sum, { messages }) => sum + messages, 0) / measurements.length / NODE_COUNT,
+	};
+}
+
+function describe({ origin, missing, lastNode, latencyMs, messages, unrelatedPrimes }: Measurement): string {
+	const who = missing.size > MAX_NAMED_NODES ? `${missing.size} nodes` : [...missing].join(", ");
+	const coverage = missing.size > 0 ? `${who} did not receive it` : `${lastNode} received it last, after ${latencyMs.toFixed()} ms`;
+	const meanwhile = unrelatedPrimes > 0 ? `; meanwhile ${unrelatedPrimes} messages about other primes` : "";
+	return `from node ${origin}: ${coverage}; ${(messages / NODE_COUNT).toFixed(1)} messages per node${meanwhile}`;
+}
+
 class TestNetwork {
 	readonly #options: NetworkOptions;
 	readonly #programs: Programs;
+	/** The nodes have consecutive ids from this one on. */
+	readonly #firstId: number;
 	readonly #ids: readonly number[];
 	readonly #running = new Map<number, Program>();
-	readonly #cut: (readonly [number, number])[] = [];
-	/** The nodes that announced each exponent as their own find, in order, with the time. */
-	readonly #finds = new Map<number, Map<number, number>>();
-	#onEntry: (id: number, entry: LogEntry) => void = () => {};
+	#cutLinks: (readonly [number, number])[] = [];
+	/** For each exponent: the nodes that announced it as their own find, and when they first did. */
+	readonly #findTimes = new Map<number, Map<number, number>>();
+	/** Set by measure(). Receives every message that a node sends or receives. */
+	#onMessage: (id: number, entry: MessageEntry) => void = () => {};
 
-	constructor(options: NetworkOptions, place: { readonly basePort: number; readonly folder: string }) {
+	constructor(options: NetworkOptions, basePort: number, folder: string) {
 		this.#options = options;
-		this.#programs = new Programs({ ...place, warn: options.report });
-		this.#ids = Array.from({ length: NODES }, (_, index) => place.basePort + index);
+		this.#programs = new Programs({ basePort, folder, warn: options.report });
+		this.#firstId = basePort;
+		this.#ids = Array.from({ length: NODE_COUNT }, (_, index) => basePort + index);
 	}
 
-	async begin(): Promise<void> {
+	async start(): Promise<void> {
 		await this.#programs.open(this.#ids);
-		await Promise.all(this.#ids.map((id) => this.#start(id)));
+		await Promise.all(this.#ids.map((id) => this.#startNode(id)));
 		for (const id of this.#ids) {
-			this.#programs.relay.rumour(id, HOPS);
-			await this.#wait(INTRODUCTION_MS);
+			this.#programs.relay.startBroadcast(id, BROADCAST_HOPS);
+			await this.#wait(WARM_UP_INTERVAL_MS);
 		}
-		await this.#wait(SETTLE_MS);
+		await this.#wait(CONNECT_MS);
 	}
 
-	async #start(id: number): Promise<void> {
-		const peers = givenPeers(id - this.#ids[0]!, NODES, GIVEN_PEERS).map((peer) => this.#ids[peer]!);
-		const isOpen = (peer: number): boolean => !this.#cut.some((ends) => ends.includes(id) && ends.includes(peer));
-		// A node that comes back is given at least one peer that it can reach.
-		if (!peers.some(isOpen)) peers.push(...[...this.#running.keys()].filter((peer) => peer !== id && isOpen(peer)).slice(0, 1));
-		const running = this.#programs.start(this.#options.command, id, peers, {});
-		this.#running.set(id, running);
-		running.node.onEntry((entry) => {
-			this.#noteFind(id, entry);
-			this.#onEntry(id, entry);
-		});
-		void this.#reportEnd(id, running);
+	async #startNode(id: number): Promise<void> {
+		const peers = givenPeers(id - this.#firstId, NODE_COUNT, INITIAL_LINKS).map((index) => this.#firstId + index);
+		const isReachable = (peer: number): boolean => !nodesCutOffFrom(id, this.#cutLinks).includes(peer);
+		// A restarted node needs at least one peer whose link is not cut.
+		if (!peers.some(isReachable)) peers.push(...[...this.#running.keys()].filter(isReachable).slice(0, 1));
+		const program = this.#programs.start(this.#options.command, id, peers, {});
+		this.#running.set(id, program);
+		program.node.onEntry((entry) => this.#onLogEntry(id, entry));
+		void this.#reportCrash(id, program);
 		this.#applyConditions();
-		const isLate = sleep(this.#options.startWithinMs, false, { ref: false });
-		if (await Promise.race([running.listens, isLate])) return;
-		running.kill();
-		const { stderrEnd } = await running.ended;
-		throw new NetworkFailure(`a node did not begin to listen on its {port}. ${stderrEnd}`.trim());
+		if (await Promise.race([program.listening, sleep(this.#options.startWithinMs, false, { ref: false })])) return;
+		program.kill();
+		const { stderrTail } = await program.ended;
+		throw new NetworkFailure(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());
 	}
 
-	async #reportEnd(id: number, running: Program): Promise<void> {
-		const { how, stderrEnd } = await running.ended;
-		if (this.#running.get(id) === running) this.#options.report(`a node ${how}\n${stderrEnd.trim()}`);
+	async #reportCrash(id: number, program: Program): Promise<void> {
+		const { description, stderrTail } = await program.ended;
+		// Nodes that the judge has killed are no longer in the map.
+		if (this.#running.get(id) === program) this.#options.report(`a node ${description}\n${stderrTail.trim()}`);
 	}
 
-	/** Several messages one after another, each sent after the disturbance of its round. */
-	async measure(limitMs: number, disturb: (round: number) => Promise<void>): Promise<Spread[]> {
-		const spreads: Spread[] = [];
-		for (let round = 0; round < MESSAGES; round++) {
-			await disturb(round);
-			// The senders are far apart, and replace() never ends one of them in the same round.
-			spreads.push(await this.#follow(this.#ids[(round * 7 + 3) % NODES]!, limitMs));
-		}
-		return spreads;
+	#onLogEntry(id: number, entry: LogEntry): void {
+		if ("error" in entry) return;
+		this.#onMessage(id, entry);
+		// A PRIME for the exponent 2 is an introduction or a test broadcast, not a find.
+		if (entry.received === true || entry.msg_originator !== id || entry.data === null || entry.data === 2) return;
+		const times = this.#findTimes.get(entry.data) ?? new Map<number, number>();
+		if (!times.has(id)) times.set(id, performance.now());
+		this.#findTimes.set(entry.data, times);
 	}
 
-	/** Starts a test broadcast at a node, and counts messages until it is over. */
-	async #follow(from: number, limitMs: number): Promise<Spread> {
-		const missing = new Set([...this.#running.keys()].filter((id) => id !== from));
-		const began = performance.now();
-		let messages = 0;
-		let others = 0;
-		let last = from;
-		let lastMs = 0;
-		let sentAt = began;
-		let msgId: number | null = null;
-		this.#onEntry = (id, entry) => {
-			if ("error" in entry || entry.msg_type === "PING" || entry.msg_type === "PONG") return;
-			const isMeasured = entry.msg_type === "PRIME" && entry.msg_originator === from && entry.msg_id === msgId;
-			// Messages of unknown types may help to spread this one, so they count.
-			if (entry.msg_type === "PRIME" && !isMeasured) {
-				if (entry.received !== true) others++;
+	/** Starts a test broadcast, and observes the network until the broadcast is over. */
+	async measure(round: number, timeoutMs: number): Promise<Measurement> {
+		// The origins are spread around the ring (indices 3, 10, 17, 24, 6), and never down: see churn().
+		const origin = this.#firstId + ((round * 7 + 3) % NODE_COUNT);
+		const missing = new Set([...this.#running.keys()].filter((id) => id !== origin));
+		const result: Measurement = { origin, missing, lastNode: origin, latencyMs: 0, messages: 0, unrelatedPrimes: 0 };
+		const startedAt = performance.now();
+		let lastActivityAt = startedAt;
+		const messageId = this.#programs.relay.startBroadcast(origin, BROADCAST_HOPS);
+		this.#onMessage = (id, { msg_type, msg_originator, msg_id, received = false }) => {
+			if (msg_type === "PING" || msg_type === "PONG") return;
+			const isBroadcast = msg_type === "PRIME" && msg_originator === origin && msg_id === messageId;
+			if (msg_type === "PRIME" && !isBroadcast) {
+				if (!received) result.unrelatedPrimes++;
 				return;
 			}
-			sentAt = performance.now();
-			if (entry.received !== true) messages++;
-			else if (isMeasured && missing.delete(id)) {
-				last = id;
-				lastMs = sentAt - began;
+			// What remains is the broadcast itself, and messages of the user's own types, which may help to spread it.
+			lastActivityAt = performance.now();
+			if (!received) result.messages++;
+			else if (isBroadcast && missing.delete(id)) {
+				result.lastNode = id;
+				result.latencyMs = lastActivityAt - startedAt;
 			}
 		};
-		msgId = this.#programs.relay.rumour(from, HOPS);
-		const isOver = (now: number): boolean => now - began > limitMs || (missing.size === 0 && now - sentAt > QUIET_MS);
-		while (!isOver(performance.now())) await this.#wait(LOOK_EVERY_MS);
-		return { from, missed: [...missing], last, lastMs, messages: messages / NODES, others };
+		const isOver = (now: number): boolean => now - startedAt > timeoutMs || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
+		while (!isOver(performance.now())) await this.#wait(POLL_INTERVAL_MS);
+		this.#onMessage = () => {};
+		return result;
 	}
 
-	#noteFind(id: number, entry: LogEntry): void {
-		if ("error" in entry || entry.received === true || entry.msg_type !== "PRIME" || entry.msg_originator !== id) return;
-		// Every node knows the exponent 2 from the start: such a PRIME is an introduction or a test broadcast.
-		if (entry.data === null || entry.data === 2) return;
-		const finders = this.#finds.get(entry.data) ?? new Map<number, number>();
-		if (!finders.has(id)) finders.set(id, performance.now());
-		this.#finds.set(entry.data, finders);
-	}
-
-	/** Reports the first prime that many nodes found at the same time, since each of them then announced it to all others. */
-	searchedInStep(): string[] {
-		for (const [exponent, finders] of this.#finds) {
-			const times = [...finders.values()];
-			const most = Math.max(...times.map((from) => times.filter((time) => time >= from && time <= from + IN_STEP_MS).length));
-			if (most < NODES_IN_STEP) continue;
-			const found = `${most} nodes found 2^${exponent} - 1 within ${IN_STEP_MS / 1_000} s, and each announced it`;
-			return [`${found}: let each node start its search after a random part of its 10 s`];
+	/** Returns a line of advice if many nodes found the same prime at the same time, since they then all flood the network with it. */
+	lockstepAdvice(): string[] {
+		for (const [exponent, timesByNode] of this.#findTimes) {
+			const times = [...timesByNode.values()];
+			const count = Math.max(...times.map((start) => times.filter((time) => time >= start && time <= start + JITTER_MS).length));
+			if (count < MIN_LOCKSTEP_NODES) continue;
+			const observation = `${count} nodes found 2^${exponent} - 1 within ${JITTER_MS / 1_000} s, and each announced it`;
+			return [`${observation}: let each node start its search after a random part of its 10 s`];
 		}
 		return [];
 	}
 
-	/** Cuts a tenth of the links. */
-	cutSome(): void {
+	cutEveryTenthLink(): void {
 		const links = this.#ids.flatMap((id) => {
-			const others = this.#running.get(id)?.node.state().links ?? [];
-			return others.flatMap(({ peer }) => (peer > id ? [[id, peer] as const] : []));
+			const linksOfNode = this.#running.get(id)?.node.state().links ?? [];
+			return linksOfNode.filter(({ peer }) => peer > id).map(({ peer }) => [id, peer] as const);
 		});
-		this.#cut.push(...links.filter((_, index) => index % CUT_ONE_OF === 0));
+		this.#cutLinks = links.filter((_, index) => index % 10 === 0);
 		this.#applyConditions();
 	}
 
-	/** Ends a node, and starts the one again that the last round ended. */
-	async replace(round: number): Promise<void> {
-		const endedIn = (one: number): number => this.#ids[(one * 5 + 1) % NODES]!;
+	/** Restarts the node that was killed in the previous round, and kills another one (indices 1, 6, 11, 16, 21). */
+	async churn(round: number): Promise<void> {
+		const victim = this.#firstId + round * 5 + 1;
 		if (round > 0) {
-			await this.#start(endedIn(round - 1));
-			await this.#wait(SETTLE_MS / 2);
+			await this.#startNode(victim - 5);
+			await this.#wait(CONNECT_MS / 2);
 		}
-		this.#running.get(endedIn(round))!.kill();
-		this.#running.delete(endedIn(round));
+		this.#running.get(victim)!.kill();
+		this.#running.delete(victim);
 	}
 
-	end(): void {
-		for (const running of this.#running.values()) running.kill();
+	stop(): void {
+		for (const program of this.#running.values()) program.kill();
 		this.#running.clear();
 	}
 
-	/** Tells the relay how long messages take, and which links are cut. */
 	#applyConditions(): void {
 		for (const id of this.#ids) {
-			const cut = this.#cut.flatMap(([one, other]) => (one === id ? other : other === id ? one : []));
-			this.#programs.relay.instruct(id, { type: "conditions", conditions: { delayMs: LINK_MS, isPaused: false, cut } });
+			const conditions = { delayMs: LINK_DELAY_MS, isPaused: false, cut: nodesCutOffFrom(id, this.#cutLinks) };
+			this.#programs.relay.control(id, { type: "conditions", conditions });
 		}
 	}
 
-	async #wait(forMs: number): Promise<void> {
+	/** On Ctrl-C this rejects with the signal's own reason, which the caller recognises. */
+	async #wait(ms: number): Promise<void> {
 		const { signal } = this.#options;
-		// Rejects with the signal's own reason, by which the caller recognises Ctrl-C.
-		await sleep(forMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+		await sleep(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
 	}
 }

@@ -1,5 +1,6 @@
-// Tests a respond function instead of a program, in virtual time: runs the judge's checks against simulated nodes of gimps-node that use this function.
-// Needs no sockets, processes or files, so it also runs in a browser, and takes milliseconds.
+// Runs the judge's test scenarios (levels/) in virtual time, to test a respond function instead of a whole program. A respond function is the user's
+// replacement for a node's message handler, so the nodes under test are simulated nodes of gimps-node that call it.
+// This needs no sockets, processes or files, so it also runs in the browser, and it takes only milliseconds.
 import type { Respond } from "../../protocol/respond.ts";
 import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
@@ -10,18 +11,16 @@ import { type Host, Connections } from "../../simulation/connections.ts";
 import { SimulatedNode } from "../../simulation/network.ts";
 import { Chance } from "../../simulation/random.ts";
 import type { CheckId } from "./checks.ts";
-import type { Connection, Program, TrialDependencies } from "./dependencies.ts";
-import { type Outcome, Trial, TRIAL_PORTS, Unreached } from "./trial.ts";
+import type { Connection, NodeUnderTest, TrialDependencies } from "./dependencies.ts";
+import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_TIMEOUT_MS } from "./trial.ts";
 
 const HOST = "127.0.0.1";
 const FIRST_PORT = 20_000;
-const MOST_DELAY_MS = 2;
-/** Longer than over TCP, since each evaluation of a condition costs real time, and waiting costs none. */
-const LOOK_EVERY_MS = 50;
-/** The ids of a restarted node are larger than all before. */
-const MESSAGES_PER_LIFE = 1_000_000;
-/** A trial is ended after this much virtual time. */
-const TRIAL_MS = 110_000;
+const MAX_DELAY_MS = 2;
+/** Longer than over TCP: here polling costs real time, whereas waiting is free. */
+const POLL_INTERVAL_MS = 50;
+/** Each start of a node gets its own range of msg_ids, so the ids after a restart are larger than all earlier ones. */
+const MESSAGE_IDS_PER_START = 1_000_000;
 const PERIODS = {
 	"ping-every": TIMING.pingEveryMs,
 	"evict-every": TIMING.evictEveryMs,
@@ -36,37 +35,37 @@ export interface SimulatedOutcome {
 }
 
 /**
- * Runs each trial against a node of its own. Checks that a trial does not reach are missing from the result. The trials must write whole lines: those that
- * send parts of lines or invalid bytes need a real connection.
+ * Runs each scenario against its own node. If a scenario ends early, its remaining checks are missing from the result. Scenarios that send partial lines
+ * or invalid bytes cannot be used here, because simulated connections carry whole messages.
  */
-export async function judgeFunction(respond: Respond | undefined, runs: readonly ((trial: Trial) => Promise<void>)[]) {
+export async function judgeFunction(respond: Respond | undefined, scenarios: readonly Scenario[]) {
 	const outcomes = new Map<CheckId, SimulatedOutcome>();
 	const clock = new Clock();
-	const network = new SimulatedMachine(clock, respond);
-	const trials = runs.map(async (run, index) => {
-		const firstPort = FIRST_PORT + index * TRIAL_PORTS;
+	const machine = new SimulatedMachine(clock, respond);
+	const trials = scenarios.map(async (scenario, index) => {
+		const firstPort = FIRST_PORT + index * PORTS_PER_TRIAL;
 		const onOutcome = (id: CheckId, outcome: Outcome): void => void outcomes.set(id, { outcome, id: trial.id });
-		const trial: Trial = new Trial({ periods: PERIODS, startWithinMs: 1_000, firstPort, onSlowStart: () => {}, onOutcome }, network);
+		const trial: Trial = new Trial({ periods: PERIODS, startWithinMs: 1_000, firstPort, onSlowStart: () => {}, onOutcome }, machine);
 		try {
-			await run(trial);
+			await scenario(trial);
 		} catch (error) {
-			if (!(error instanceof Unreached)) throw error;
+			if (!(error instanceof NotReached)) throw error;
 		}
-		await trial.end();
+		await trial.stop();
 	});
-	await passTime(clock, Promise.all(trials), TRIAL_MS);
+	await runClockUntil(clock, Promise.all(trials));
 	return outcomes;
 }
 
-/** Advances the clock from one event to the next until the work has ended, at most to this time. Rejects if the work rejects. */
-async function passTime(clock: Clock, work: Promise<unknown>, mostMs: number): Promise<void> {
+/** Advances the virtual clock event by event, until the work has finished or TRIAL_TIMEOUT_MS is reached. Rejects if the work rejects. */
+async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void> {
 	const state = { isFinished: false };
 	const finish = (): void => void (state.isFinished = true);
 	work.then(finish, finish);
 	const { port1, port2 } = new MessageChannel();
 	port1.start();
-	while (!state.isFinished && clock.now < mostMs) {
-		// Everything that waits for the last event must run before the next. The event loop delivers a message only after the callbacks of all settled promises.
+	while (!state.isFinished && clock.now < TRIAL_TIMEOUT_MS) {
+		// Lets all pending promise callbacks run before the next event. Posting a message does this like setImmediate(), which browsers lack.
 		await new Promise((resolve) => {
 			port1.addEventListener("message", resolve, { once: true });
 			port2.postMessage(null);
@@ -77,9 +76,9 @@ async function passTime(clock: Clock, work: Promise<unknown>, mostMs: number): P
 	if (state.isFinished) await work;
 }
 
-/** The judge's peers and the nodes under test, joined by simulated connections. */
+/** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
 class SimulatedMachine implements TrialDependencies {
-	readonly lookEveryMs = LOOK_EVERY_MS;
+	readonly pollIntervalMs = POLL_INTERVAL_MS;
 	readonly #clock: Clock;
 	readonly #respond: Respond | undefined;
 	readonly #chance = new Chance(7);
@@ -90,7 +89,7 @@ class SimulatedMachine implements TrialDependencies {
 		this.#clock = clock;
 		this.#respond = respond;
 		this.#connections = new Connections(clock, this.#chance, true);
-		this.#connections.mostDelayMs = MOST_DELAY_MS;
+		this.#connections.mostDelayMs = MAX_DELAY_MS;
 	}
 
 	readonly now = (): number => this.#clock.now;
@@ -100,20 +99,20 @@ class SimulatedMachine implements TrialDependencies {
 	readonly connect = (port: number): Promise<Connection> =>
 		new Promise((resolve, reject) => {
 			// No node connects to this port, so its number does not matter.
-			const host = new PlayedHost(0, this.#connections, resolve, (reason) => reject(new Unreached(`it takes no connections: ${reason}`)));
+			const host = new FakeHost(0, this.#connections, resolve, (reason) => reject(new NotReached(`the node is unreachable: ${reason}`)));
 			this.#connections.dial(host, `${HOST}:${port}`);
 		});
 
-	readonly listen = async (port: number, accept: (connection: Connection) => void): Promise<() => void> => {
-		const host = new PlayedHost(port, this.#connections, accept);
+	readonly listen = async (port: number, onConnection: (connection: Connection) => void): Promise<() => void> => {
+		const host = new FakeHost(port, this.#connections, onConnection);
 		this.#connections.attach(host);
-		// A host with so many links accepts no more.
+		// The simulation refuses connections to a host that has too many links, which is how this one stops listening.
 		return () => void (host.openLinks = Number.POSITIVE_INFINITY);
 	};
 
-	readonly start = (port: number, peers: readonly number[]): Program => {
+	readonly start = (port: number, peers: readonly number[]): NodeUnderTest => {
 		const options = { id: port, peers: peers.map((peer) => `${HOST}:${peer}`), primeTtl: PRIME_TTL, firstMessageId: this.#nextMessageId };
-		this.#nextMessageId += MESSAGES_PER_LIFE;
+		this.#nextMessageId += MESSAGE_IDS_PER_START;
 		const node = new SimulatedNode(options, {
 			clock: this.#clock,
 			chance: this.#chance,
@@ -122,39 +121,34 @@ class SimulatedMachine implements TrialDependencies {
 			onPassed: () => {},
 		});
 		node.start();
-		return { ending: null, isCrashed: null, stdout: "", stderr: "", end: async () => node.stop() };
+		return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
 	};
 
 	readonly canConnect = async (port: number): Promise<boolean> => this.#connections.hostAt(port)?.isUp === true;
 
-	readonly whyUnreached = async (port: number, since: string): Promise<string> => `nothing listens on port ${port} ${since}`;
+	readonly explainUnreachable = async (port: number, when: string): Promise<string> => `nothing listens on port ${port} ${when}`;
 }
 
-/** One end of the judge's simulated connections: turns the bytes that it writes into messages, and messages into bytes. */
-class PlayedHost implements Host {
+/** The judge's end of simulated connections. Fake peers read and write bytes, while the simulation carries parsed messages, so this class converts. */
+class FakeHost implements Host {
 	readonly port: number;
 	readonly incarnation = 1;
 	readonly isUp = true;
 	openLinks = 0;
 	readonly #connections: Connections;
-	readonly #accept: (connection: Connection) => void;
-	readonly #refused: (reason: string) => void;
+	readonly #onOpen: (connection: Connection) => void;
+	readonly #onRefused: ((reason: string) => void) | undefined;
 	readonly #readers = new Map<number, { readonly onBytes: (bytes: Uint8Array) => void; readonly onEnd: () => void }>();
 
-	constructor(
-		port: number,
-		connections: Connections,
-		accept: (connection: Connection) => void,
-		refused: (reason: string) => void = () => {},
-	) {
+	constructor(port: number, connections: Connections, onOpen: (connection: Connection) => void, onRefused?: (reason: string) => void) {
 		this.port = port;
 		this.#connections = connections;
-		this.#accept = accept;
-		this.#refused = refused;
+		this.#onOpen = onOpen;
+		this.#onRefused = onRefused;
 	}
 
 	opened({ link }: LinkOpened): void {
-		this.#accept({
+		this.#onOpen({
 			read: (onBytes, onEnd) => void this.#readers.set(link, { onBytes, onEnd }),
 			write: (bytes) => {
 				const text = typeof bytes === "string" ? bytes : new TextDecoder().decode(bytes);
@@ -165,7 +159,7 @@ class PlayedHost implements Host {
 	}
 
 	dialFailed(_address: string, reason: string): void {
-		this.#refused(reason);
+		this.#onRefused?.(reason);
 	}
 
 	received(link: number, received: Received): void {

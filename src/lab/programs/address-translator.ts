@@ -1,96 +1,92 @@
-// Connects the programs on this machine to the relay, by network address translation. Each program dials the others at ports of this process, one port for
-// each other node. What it sends goes to the relay as text, and what the relay delivers is written to the program. Node numbers in the messages are
-// rewritten on the way, as a NAT router rewrites addresses: a program knows itself by the port on which it listens, and every other node by the port that
-// represents it here.
+// Connects users' programs on this machine to the relay (relay.ts), which carries all messages between them so that the page can show and delay them.
+//
+// In the base protocol a node's id is its port, so unmodified programs would dial each other directly. To get between them, this class works like a NAT
+// router: it opens a proxy port for every node, and rewrites the ids inside the messages. For example, the program of node 5001 really listens on 5101, and
+// therefore calls itself 5101. It reaches node 5002 through the proxy port 5002. In what it sends, 5101 becomes 5001; in what it receives, 5001 becomes 5101.
 import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { Rate } from "../../common/token-bucket.ts";
 import { readLines } from "./lines.ts";
 import type { LinkEnds, LinkEvent } from "./messages.ts";
 
-/** Each node has this many link numbers for the links that it opens. */
-const LINKS_EACH = 2 ** 32;
-/** A program that leaves this much unread is disconnected. */
-const UNREAD_BYTES = 1_048_576;
-/** Numbers anywhere in a message, including a program's own fields, except the values of fields that count something. */
-const NUMBERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
+/** The links that node N dials are numbered from N times this, so link numbers are unique across machines. */
+const LINK_NUMBERS_PER_NODE = 2 ** 32;
+/** A program that leaves more than this unread is disconnected. */
+const MAX_UNREAD_BYTES = 1_048_576;
+/** Matches every integer in a message, since programs may put ids into fields of their own. Group 1 matches if the field is known not to hold an id. */
+const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
-/** Many times what a node of a busy network of 100 sends on one connection. */
+/** The limit for lines on one connection: many times what a node sends in a busy network of 100. */
 const PROGRAM_RATE: Rate = { burst: 1_000, eachSecond: 100 };
 
 interface TranslatorOptions {
-	/** The node number that stands for the users of the page. A program sees their messages come from it; all other nodes see them come from the program. */
-	readonly caller: number;
+	/** The id from which the relay injects test broadcasts. In the copies that a program forwards, it is replaced by the program's own id. */
+	readonly injectorId: number;
 	readonly sendToRelay: (event: LinkEvent) => void;
-	/** Reports a mistake of a program, once each. */
 	readonly warn: (text: string) => void;
-	/** Called when the program of a node sends more than it may. It is slowed down. */
+	/** Called when the program of this node exceeds PROGRAM_RATE, and is slowed down. */
 	readonly onFlood: (id: number) => void;
 }
 
-/** A connection of a program to this process. */
+/** A TCP connection between this process and a program. */
 interface Connection {
 	readonly socket: Socket;
-	/** The link, with the program as its first end; null until the first message shows which program it is. */
+	/** The link that it carries, with the program as `from`. If the program dialled, this is null until its first message identifies it. */
 	ends: LinkEnds | null;
-	/** Messages delivered to the program that it has not answered yet. */
-	unanswered: number;
+	/** How many more lines the program may send outside the rate limit: one for each message that was delivered to it. */
+	freeReplies: number;
 }
 
 export class AddressTranslator {
 	readonly #options: TranslatorOptions;
-	/** Node number to the port on which its program listens, for programs on this machine. */
-	readonly #programs = new Map<number, number>();
-	/** Node number to the port that represents it here, and back. */
-	readonly #ports = new Map<number, number>();
-	readonly #represented = new Map<number, number>();
-	/** By link and program, since both ends of a link may be on this machine. */
+	/** The port on which each program on this machine really listens, by node id. */
+	readonly #programPorts = new Map<number, number>();
+	readonly #proxyPorts = new Map<number, number>();
+	readonly #idsByProxyPort = new Map<number, number>();
+	/** The key is "LINK NODE", since both ends of a link may be on this machine. */
 	readonly #connections = new Map<string, Connection>();
-	readonly #warned = new Set<number>();
-	#dialled = 0;
+	readonly #reportedWrongPorts = new Set<number>();
+	#dialCount = 0;
 
 	constructor(options: TranslatorOptions) {
 		this.#options = options;
 	}
 
-	/** Opens a port at which programs here can dial that node: its own number if that port is free. isFixed: rejects if it is not free. */
-	async represent(id: number, isFixed = false): Promise<void> {
-		if (this.#ports.has(id)) return;
-		this.#ports.set(id, id);
-		const server = createServer((socket) => this.#accept(id, socket)).unref();
-		server.listen(id, "127.0.0.1");
-		await once(server, "listening").catch(async (error: unknown) => {
-			if (isFixed) throw error;
+	/** Opens the proxy port of a node. It equals the id if that port is free. Otherwise any free port is used, or with `mustEqualId` the promise rejects. */
+	async openProxy(id: number, mustEqualId = false): Promise<void> {
+		if (this.#proxyPorts.has(id)) return;
+		this.#proxyPorts.set(id, id);
+		const server = createServer((socket) => this.#onProxyConnection(id, socket)).unref();
+		await once(server.listen(id, "127.0.0.1"), "listening").catch(async (error: unknown) => {
+			if (mustEqualId) throw error;
 			await once(server.listen(0, "127.0.0.1"), "listening");
 		});
-		const { port } = server.address() as { port: number };
-		this.#ports.set(id, port);
-		this.#represented.set(port, id);
+		const { port } = server.address() as AddressInfo;
+		this.#proxyPorts.set(id, port);
+		this.#idsByProxyPort.set(port, id);
 	}
 
-	portOf(id: number): number {
-		return this.#ports.get(id) ?? id;
+	proxyPortOf(id: number): number {
+		return this.#proxyPorts.get(id) ?? id;
 	}
 
-	/** Registers the program that is node `id`, with the port on which it listens. */
-	add(id: number, port: number): void {
-		this.#programs.set(id, port);
+	addProgram(id: number, port: number): void {
+		this.#programPorts.set(id, port);
 	}
 
-	/** Closes every connection, for when the relay has forgotten its links. */
+	/** Closes every connection. Called when the relay can no longer be reached. */
 	disconnect(): void {
-		const connections = [...this.#connections.values()];
+		for (const { socket } of this.#connections.values()) socket.end();
 		this.#connections.clear();
-		for (const { socket } of connections) socket.end();
 	}
 
-	/** Takes an event from the relay. */
-	take(event: LinkEvent): void {
+	/** Delivers an event from the relay to the program of node `event.to`. */
+	deliver(event: LinkEvent): void {
 		const { link, from, to } = event;
 		if (event.type === "dials") {
-			const connection = { socket: connect(this.#programs.get(to) ?? 0, "127.0.0.1"), ends: null, unanswered: 0 };
-			this.#open(connection, { link, from: to, to: from });
-			return this.#read(connection, from);
+			const connection = { socket: connect(this.#programPorts.get(to) ?? 0, "127.0.0.1"), ends: null, freeReplies: 0 };
+			this.#register(connection, { link, from: to, to: from });
+			return this.#forwardLines(connection, from);
 		}
 		const connection = this.#connections.get(`${link} ${to}`);
 		if (connection === undefined) return;
@@ -99,21 +95,20 @@ export class AddressTranslator {
 			connection.socket.end();
 			return;
 		}
-		const text = renumber(event.text, (number) => (number === to ? this.#programs.get(to)! : this.portOf(number)));
+		const text = replaceIds(event.text, (id) => (id === to ? this.#programPorts.get(to)! : this.proxyPortOf(id)));
 		connection.socket.write(`${text}\n`);
-		connection.unanswered++;
-		if (connection.socket.writableLength > UNREAD_BYTES) connection.socket.destroy();
+		connection.freeReplies++;
+		if (connection.socket.writableLength > MAX_UNREAD_BYTES) connection.socket.destroy();
 	}
 
-	/** A program has dialled node `other`. */
-	#accept(other: number, socket: Socket): void {
+	#onProxyConnection(peer: number, socket: Socket): void {
 		socket.on("error", () => {});
-		// The users of the page cannot be dialled. The connection is closed in order, since many programs do not survive a refusal.
-		if (other === this.#options.caller) socket.resume().end();
-		else this.#read({ socket, ends: null, unanswered: 0 }, other);
+		// The injector is not a real node. Its proxy accepts connections and closes them, since many programs crash if a connection is refused.
+		if (peer === this.#options.injectorId) socket.resume().end();
+		else this.#forwardLines({ socket, ends: null, freeReplies: 0 }, peer);
 	}
 
-	#open(connection: Connection, ends: LinkEnds): void {
+	#register(connection: Connection, ends: LinkEnds): void {
 		const key = `${ends.link} ${ends.from}`;
 		connection.ends = ends;
 		this.#connections.set(key, connection);
@@ -121,55 +116,53 @@ export class AddressTranslator {
 		connection.socket.on("close", () => this.#connections.delete(key) && this.#options.sendToRelay({ type: "hangs up", ...ends }));
 	}
 
-	/** Sends each line of the program to the relay. */
-	#read(connection: Connection, other: number): void {
-		const take = (line: string): void => {
-			if (connection.ends === null) this.#identify(connection, other, line);
+	/** Forwards to the relay each line that the program sends to `peer` on this connection. */
+	#forwardLines(connection: Connection, peer: number): void {
+		const onLine = (line: string): void => {
+			if (connection.ends === null) this.#identify(connection, peer, line);
 			const { ends } = connection;
-			if (ends !== null) this.#options.sendToRelay({ type: "says", ...ends, text: this.#translate(ends.from, line) });
+			if (ends !== null) this.#options.sendToRelay({ type: "says", ...ends, text: this.#portsToIds(ends.from, line) });
 		};
-		readLines(connection.socket, take, {
+		readLines(connection.socket, onLine, {
 			rate: PROGRAM_RATE,
-			// One answer to each message is free: a node that answers a flood must not count as flooding.
-			isFree: () => {
-				if (connection.unanswered === 0) return false;
-				connection.unanswered--;
+			// A node that merely answers a flood must not count as flooding.
+			isExempt: () => {
+				if (connection.freeReplies === 0) return false;
+				connection.freeReplies--;
 				return true;
 			},
 			onExceeded: () => connection.ends !== null && this.#options.onFlood(connection.ends.from),
 		});
 	}
 
-	/** Finds the program whose port the line names as its sender. */
-	#identify(connection: Connection, other: number, line: string): void {
-		const port = Number(FORWARDER.exec(line)?.[1] ?? Number.NaN);
+	/** Finds out from the msg_forwarder of a line which program has dialled `peer`, and announces the new link to the relay. */
+	#identify(connection: Connection, peer: number, line: string): void {
+		const port = Number(FORWARDER.exec(line)?.[1]);
 		if (Number.isNaN(port)) return;
-		const own = [...this.#programs].find(([, listening]) => listening === port)?.[0];
-		if (own !== undefined) {
-			const ends = { link: own * LINKS_EACH + this.#dialled++, from: own, to: other };
+		const id = [...this.#programPorts].find(([, programPort]) => programPort === port)?.[0];
+		if (id !== undefined) {
+			const ends = { link: id * LINK_NUMBERS_PER_NODE + this.#dialCount++, from: id, to: peer };
 			this.#options.sendToRelay({ type: "dials", ...ends });
-			return this.#open(connection, ends);
+			return this.#register(connection, ends);
 		}
-		if (!this.#warned.has(port))
+		if (!this.#reportedWrongPorts.has(port))
 			this.#options.warn(`a program calls itself ${port}, which is not the {port} that it was given: its messages are ignored`);
-		this.#warned.add(port);
+		this.#reportedWrongPorts.add(port);
 		connection.socket.destroy();
 	}
 
-	/** Replaces a program's port numbers by the numbers of the network. */
-	#translate(own: number, text: string): string {
-		const port = this.#programs.get(own);
-		return renumber(text, (number) => {
-			const id = number === port ? own : (this.#represented.get(number) ?? number);
-			return id === this.#options.caller ? own : id;
+	#portsToIds(sender: number, text: string): string {
+		return replaceIds(text, (port) => {
+			const id = port === this.#programPorts.get(sender) ? sender : (this.#idsByProxyPort.get(port) ?? port);
+			return id === this.#options.injectorId ? sender : id;
 		});
 	}
 }
 
-function renumber(text: string, change: (number: number) => number): string {
-	return text.replaceAll(NUMBERS, (whole, counts?: string) => {
-		const number = Number(whole);
-		// Digits that do not name a node stay as they were written.
-		return counts !== undefined || change(number) === number ? whole : String(change(number));
+/** Translates every integer of a message that may be a node id. Those that translate to themselves keep their exact digits, however large they are. */
+function replaceIds(text: string, translate: (id: number) => number): string {
+	return text.replaceAll(INTEGERS, (match, nonIdField?: string) => {
+		const id = Number(match);
+		return nonIdField !== undefined || translate(id) === id ? match : String(translate(id));
 	});
 }

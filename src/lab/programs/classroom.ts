@@ -1,7 +1,8 @@
-// The teacher's end of a class: accepts the connections of students, whose programs take part in the network of this machine.
-// Each student keeps the same node number after a disconnection or a restart of either end, and can send messages for that node alone.
+// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts one connection per student, makes the student's program a node of
+// the teacher's cluster, and records how far each student has got with the judge, the conformance test of the course.
+// A student keeps the same node id after a disconnection or a restart of either side, and can send messages only in the name of that node.
 import { once } from "node:events";
-import { createServer, type Server } from "node:net";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { attempt } from "../../common/attempt.ts";
@@ -12,40 +13,41 @@ import { type Find, RUMOUR } from "../../http/finds.ts";
 import { fieldsOf, listOf, parseLike, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
-import type { Ending, NodeEvents } from "../cluster/node-process.ts";
+import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
 import { readLines, sendMessage } from "./lines.ts";
-import type { FromClass, FromStudent, LinkEvent } from "./messages.ts";
+import type { FromClass, FromStudent, JoinRequest, LinkEvent } from "./messages.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
 
-/** A student's end sends something at least every 5 s. */
-const SILENCE_MS = 20_000;
-/** Connections that have not asked to join. Far below the 1,024 files that a process can have open. */
-const SILENT_MAX = 128;
-const NAME_CHARACTERS = 24;
-/** A student's program may have ten links, each with a hundred messages a second. */
+/** A silent connection is closed after this time. Students send a heartbeat every 5 s. */
+const IDLE_TIMEOUT_MS = 20_000;
+/** Limits the connections that have not asked to join yet. Far below the usual limit of 1,024 open files. */
+const MAX_PENDING_CONNECTIONS = 128;
+const MAX_NAME_CHARACTERS = 24;
+/** Enough for a program with ten links, each with a hundred messages a second. */
 const STUDENT_RATE: Rate = { burst: 3_000, eachSecond: 1_000 };
-const LEFT: Ending = { how: "was ended by the student", isClean: true, stderrEnd: "", hasLeft: true };
+const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSuccess: true, stderrTail: "", hasLeftClass: true };
 
-/** What class.json stores about a student. These values replace missing or wrong ones when it is read. */
-const RECORD = {
+/** What class.json stores about a student. When the file is read, these values replace missing or invalid ones. */
+const DEFAULT_RECORD = {
 	id: 0,
 	name: "",
-	/** Identifies the student's machine, folder and name. */
+	/** Identifies a returning student: a hash of the machine, the folder and the name. */
 	key: "",
-	/** The highest level of the judge that the node has passed, and the first rule that it breaks. */
+	/** The highest level of the judge that the node has passed, and the first rule that it still breaks. */
 	level: 0,
 	next: "",
-	/** Unix seconds at which each level was first passed, beginning with level 1. */
+	/** When each level was first passed, in Unix seconds, beginning with level 1. */
 	passed: [0],
-	/** How the student's program ended, with its last lines; "" if it runs. */
+	/** How the student's program exited, with its last output; "" if it has not. */
 	ended: "",
 };
 
 interface Student {
-	readonly record: typeof RECORD;
-	/** The latest connection, open or closed; null if the student has not come since this process started. */
+	readonly record: typeof DEFAULT_RECORD;
+	/** The latest connection, open or closed; null if the student has not connected since this process started. */
 	connection: Connection | null;
+	/** The status that the page shows, and when it began, in Unix seconds. */
 	condition: ShownStudent["condition"];
 	since: number;
 }
@@ -53,46 +55,52 @@ interface Student {
 interface Connection {
 	readonly socket: Duplex;
 	readonly closed: Promise<unknown>;
-	/** Whether the student's node has begun to listen. */
-	readonly listens: PromiseWithResolvers<boolean>;
+	/** Resolves with true when the student's node accepts connections, or with false if the student disconnects before that. */
+	readonly listening: PromiseWithResolvers<boolean>;
 }
 
 interface ClassroomOptions {
 	readonly relay: Relay;
 	readonly folder: string;
+	/** Returns the ids of all nodes of the cluster. */
 	readonly nodes: () => readonly number[];
-	/** Adds a node to the network. Returns its number, or null if there is no room. */
+	/** Adds a node to the cluster. Returns its id, or null if the cluster is full. */
 	readonly addNode: () => number | null;
-	/** Lets the network start this node: it then calls start() below. */
+	/** Asks the cluster to start this node. The cluster then calls Classroom.start(). */
 	readonly startNode: (id: number) => void;
 	/** Called whenever `students` has changed. */
 	readonly changed: () => void;
 }
 
 export class Classroom {
+	readonly resultsFile: string;
+	readonly #recordsFile: string;
 	readonly #options: ClassroomOptions;
 	readonly #students: Student[] = [];
-	readonly #server: Server = createServer((socket) => this.enter(socket)).unref();
-	readonly #silent = new PendingConnections<Duplex>(SILENT_MAX, Math.random);
+	readonly #server = createServer((socket) => this.enter(socket)).unref();
+	readonly #pending = new PendingConnections<Duplex>(MAX_PENDING_CONNECTIONS, Math.random);
+	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
-	#saving: Promise<void> = Promise.resolve();
-	readonly #begun = Promise.withResolvers<void>();
-	/** The latest call of #join(). */
-	#latestJoin: Promise<Student | null> = Promise.resolve(null);
+	/** Joins run one at a time, or two programs of one student that join at the same moment would get the same id. */
+	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
+	/** Saves run one at a time, since they use the same temporary files. */
+	#saveQueue: Promise<void> = Promise.resolve();
 
 	constructor(options: ClassroomOptions) {
 		this.#options = options;
+		this.#recordsFile = join(options.folder, "class.json");
+		this.resultsFile = join(options.folder, "results.csv");
 	}
 
-	/** Reads who took part in an earlier run in the same folder. Returns their node numbers. */
+	/** Loads the students of an earlier run in the same folder. Returns their node ids. */
 	async restore(): Promise<number[]> {
-		const text = (await readIfPresent(this.#file))?.toString() ?? "";
+		const text = (await readIfPresent(this.#recordsFile))?.toString() ?? "";
 		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
-		for (const record of listOf(students).map((raw) => parseLike(RECORD, raw))) if (record.id > 0) this.#add(record);
+		for (const record of listOf(students).map((raw) => parseLike(DEFAULT_RECORD, raw))) if (record.id > 0) this.#addStudent(record);
 		return this.#students.map(({ record }) => record.id);
 	}
 
-	#add(record: typeof RECORD): Student {
+	#addStudent(record: Student["record"]): Student {
 		const student: Student = { record, connection: null, condition: record.ended === "" ? "away" : "ended", since: 0 };
 		this.#students.push(student);
 		return student;
@@ -102,56 +110,56 @@ export class Classroom {
 		await once(this.#server.listen(port), "listening");
 	}
 
-	/** Admits students, now that the network runs. finds: the primes of the network, for the results. */
+	/** Called once the cluster is running; until then, students who connect have to wait. `finds` returns the primes that the network has found. */
 	begin(finds: () => readonly Find[]): void {
 		this.#finds = finds;
-		// After a restart of this program the students' programs find the same primes again.
-		for (const { exponent, finder, found } of finds()) this.#options.relay.credit(exponent, finder, found * 1_000);
-		this.#begun.resolve();
+		// After a restart of the class, the programs find the same primes again. The original finders must keep the credit.
+		for (const { exponent, finder, found } of finds()) this.#options.relay.creditFinder(exponent, finder, found * 1_000);
+		this.#clusterStarted.resolve();
 	}
 
-	/** Takes a connection of a student: a TCP socket, or a browser's WebSocket as a stream of lines. */
+	/** Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines. Its first message must be a request to join. */
 	enter(socket: Duplex): void {
-		/** Undefined until the student asks to join. */
-		let joining: Promise<void> | undefined;
+		let hasAskedToJoin = false;
 		let student: Student | null = null;
+		const idleTimer = setTimeout(() => socket.destroy(), IDLE_TIMEOUT_MS).unref();
+		socket.on("error", () => {}).on("data", () => idleTimer.refresh());
+		// A whole class may share one IP address, so all connections count as one host (""). If too many are pending, the oldest is closed.
+		this.#pending.enter(socket, "")?.destroy();
 		const closed = new Promise((resolve) => socket.once("close", resolve));
-		const silence = setTimeout(() => socket.destroy(), SILENCE_MS).unref();
-		socket.on("error", () => {}).on("data", () => silence.refresh());
-		// All count as one host, since a whole class may share an address: if there are too many, the oldest one is closed.
-		this.#silent.enter(socket, "")?.destroy();
-		socket.once("close", () => this.#silent.leave(socket));
-		void closed.then(() => clearTimeout(silence));
-		const take = (line: string): void => {
+		socket.once("close", () => {
+			this.#pending.leave(socket);
+			clearTimeout(idleTimer);
+		});
+		const onLine = (line: string): void => {
 			const message = attempt<Partial<FromStudent> | null>(() => JSON.parse(line), null);
-			if (student !== null && message !== null) this.#take(student, message);
-			else if (message?.type === "joins" && joining === undefined) {
-				this.#silent.leave(socket);
-				// One after another. Otherwise two programs of one student who join at the same moment would both get the earlier number.
-				this.#latestJoin = this.#latestJoin.then(() => this.#join({ socket, closed, listens: Promise.withResolvers() }, message));
-				joining = this.#latestJoin.then((joined) => void (student = joined));
-			} else if (joining === undefined) socket.destroy();
+			if (student !== null && message !== null) return this.#handleMessage(student, message);
+			if (hasAskedToJoin) return;
+			if (message?.type !== "joins") return void socket.destroy();
+			hasAskedToJoin = true;
+			this.#pending.leave(socket);
+			const connection = { socket, closed, listening: Promise.withResolvers<boolean>() };
+			this.#joinQueue = this.#joinQueue.then(() => this.#join(connection, message)).then((joined) => void (student = joined));
 		};
-		readLines(socket, take, { rate: STUDENT_RATE, onExceeded: () => student !== null && this.#set(student, "flooding") });
+		readLines(socket, onLine, { rate: STUDENT_RATE, onExceeded: () => student !== null && this.#setCondition(student, "flooding") });
 	}
 
-	/** Gives a student who returns the earlier number, and adds a node for a new one. Resolves with null if there is no room. */
-	async #join(connection: Connection, joins: Partial<Extract<FromStudent, { readonly type: "joins" }>>): Promise<Student | null> {
-		await this.#begun.promise;
+	/** Gives a returning student the previous node id, and adds a node for a new student. Resolves with null if the cluster is full. */
+	async #join(connection: Connection, request: Partial<JoinRequest>): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
-		const name = printableName(String(joins.name), NAME_CHARACTERS);
-		const key = typeof joins.key === "string" ? joins.key.slice(0, 64) : name;
-		const known = this.#students.filter(({ record }) => record.key === key);
-		// A second program of the same student does not take the place of the first.
-		const before =
-			known.find(({ record }) => record.id === joins.id) ?? known.find(({ connection: earlier }) => earlier?.socket.destroyed !== false);
-		// The connection of a machine that lost its network may still look open here.
-		before?.connection?.socket.destroy();
-		await before?.connection?.closed;
-		// By the next turn of the event loop the cluster knows as well that the node has ended.
+		const name = printableName(String(request.name), MAX_NAME_CHARACTERS);
+		const key = typeof request.key === "string" ? request.key.slice(0, 64) : name;
+		// One student may run several programs. Each gets back the id that it asks for, or else one that no other program is using.
+		const withSameKey = this.#students.filter(({ record }) => record.key === key);
+		const disconnected = withSameKey.find((other) => other.connection === null || other.connection.socket.destroyed);
+		const returning = withSameKey.find(({ record }) => record.id === request.id) ?? disconnected;
+		// If the student's machine lost its network, the old connection may still look open here.
+		returning?.connection?.socket.destroy();
+		await returning?.connection?.closed;
+		// Gives the cluster one turn of the event loop to notice that the old node has ended.
 		await new Promise(setImmediate);
-		const record = before?.record ?? { id: 0, name: this.#unusedName(name), key, level: 0, next: "", passed: [], ended: "" };
-		// An earlier number is not a node of this network if the class has other ports now.
+		const record = returning?.record ?? { ...DEFAULT_RECORD, name: this.#uniqueName(name), key, passed: [] };
+		// A previous id is no longer valid if the class was restarted with other ports.
 		const id = nodes().includes(record.id) ? record.id : addNode();
 		if (id === null) {
 			sendMessage(connection.socket, { type: "refused", reason: "the class has no room for another node" });
@@ -160,69 +168,72 @@ export class Classroom {
 		}
 		record.id = id;
 		record.ended = "";
-		const student = before ?? this.#add(record);
+		const student = returning ?? this.#addStudent(record);
 		student.connection = connection;
-		this.#set(student, "starting");
-		void this.#awaitEnd(student, connection);
+		this.#setCondition(student, "starting");
+		void connection.closed.finally(() => {
+			connection.listening.resolve(false);
+			if (student.connection === connection && student.condition !== "ended") this.#setCondition(student, "away");
+		});
 		startNode(id);
-		this.#saveSoon();
+		this.#saveInBackground();
 		return student;
 	}
 
-	async #awaitEnd(student: Student, connection: Connection): Promise<void> {
-		await connection.closed;
-		connection.listens.resolve(false);
-		if (student.connection === connection && student.condition !== "ended") this.#set(student, "away");
-	}
-
 	/** Two students called ben are shown as "ben" and "ben 2". */
-	#unusedName(name: string): string {
-		let unused = name;
-		for (let count = 2; this.#students.some(({ record }) => record.name === unused); count++) unused = `${name} ${count}`;
-		return unused;
+	#uniqueName(name: string): string {
+		let unique = name;
+		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++) unique = `${name} ${count}`;
+		return unique;
 	}
 
-	/** The student's program as a node of the network; null if this node does not belong to a student. */
+	/** Asks the student who owns this node id to start the program, and returns the cluster's handle on it. Returns null if no student owns the id. */
 	start(id: number, peers: readonly number[], { onHeld }: Partial<NodeEvents>): Program | null {
 		const student = this.#students.find(({ record }) => record.id === id);
 		if (student === undefined) return null;
 		const { relay, nodes } = this.#options;
-		const socket = student.connection?.socket;
-		const send = (to: Student, message: FromClass): void => void (to.connection && sendMessage(to.connection.socket, message));
-		const node = relay.join(id, student.record.name, (event) => send(student, event), onHeld);
-		send(student, { type: "welcome", id, caller: relay.caller, peers, others: nodes().filter((other) => other !== id) });
-		for (const other of this.#students) if (other !== student) send(other, { type: "meet", id });
-		const kill = (): boolean => socket?.destroyed === false && socket.destroy().destroyed;
-		const ended = Promise.resolve(student.connection?.closed).then(() => {
+		const { connection } = student;
+		const node = relay.join(id, student.record.name, (event) => sendTo(student, event), onHeld);
+		sendTo(student, { type: "welcome", id, caller: relay.injectorId, peers, others: nodes().filter((other) => other !== id) });
+		for (const other of this.#students) if (other !== student) sendTo(other, { type: "meet", id });
+		const kill = (): boolean => {
+			const wasOpen = connection?.socket.destroyed === false;
+			connection?.socket.destroy();
+			return wasOpen;
+		};
+		// The node lasts as long as the connection. Without one it ends immediately, since only the student can start the program.
+		const ended = Promise.resolve(connection?.closed).then(() => {
 			relay.leave(id);
-			return LEFT;
+			return LEFT_CLASS;
 		});
-		// If the student is not here, the node ends at once: nobody else can start the program.
-		const listens = student.connection?.listens.promise ?? Promise.resolve(false);
-		return { node, pid: process.pid, listens, ended, stop: () => void kill(), kill };
+		return { node, pid: process.pid, listening: connection?.listening.promise ?? Promise.resolve(false), ended, stop: kill, kill };
 	}
 
-	#take(student: Student, message: Partial<FromStudent>): void {
+	#handleMessage(student: Student, message: Partial<FromStudent>): void {
 		const { record } = student;
 		if (message.type === "listens") {
-			student.connection?.listens.resolve(true);
+			student.connection?.listening.resolve(true);
 			record.ended = "";
-			this.#set(student, message.isJudged === true ? "judging" : "listening");
+			this.#setCondition(student, message.isJudged === true ? "judging" : "listening");
 		} else if (message.type === "passes") {
 			record.level = Number(message.level) || 0;
 			record.next = textOf(message.next, 200);
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
-			this.#set(student, "judged");
-			this.#saveSoon();
-		} else if (message.type === "floods") this.#set(student, "flooding");
-		else if (message.type === "ends") {
+			this.#setCondition(student, "judged");
+			this.#saveInBackground();
+		} else if (message.type === "ends") {
 			record.ended = textOf(message.words, 2_000);
-			this.#set(student, "ended");
-			this.#saveSoon();
-		} else if (isLinkEvent(message) && !this.#options.relay.take({ ...message, from: record.id })) this.#set(student, "flooding");
+			this.#setCondition(student, "ended");
+			this.#saveInBackground();
+		} else if (message.type === "floods") this.#setCondition(student, "flooding");
+		else if (isLinkEvent(message)) {
+			const isWithinLimit = this.#options.relay.handleEvent({ ...message, from: record.id });
+			if (!isWithinLimit) this.#setCondition(student, "flooding");
+		}
 	}
 
-	#set(student: Student, condition: Student["condition"]): void {
+	#setCondition(student: Student, condition: Student["condition"]): void {
+		// A repeated "judged" is a change, because it comes with a new result.
 		if (student.condition === condition && condition !== "judged") return;
 		student.condition = condition;
 		student.since = Date.now() / 1_000;
@@ -230,57 +241,55 @@ export class Classroom {
 	}
 
 	get students(): Lesson["students"] {
-		return this.#students.map(({ record: { id, name, level, next, ended }, condition, since }) => {
+		return this.#students.map(({ record, condition, since }) => {
+			const { id, name, level, next, ended } = record;
 			return { id, name, level, next, condition, since, last_words: ended };
 		});
 	}
 
-	/** Admits nobody any more, so that students wait for the next start of this program. Writes the results. */
+	/** Disconnects all students, who then wait for the class to restart, and writes the results. */
 	async close(): Promise<void> {
 		this.#server.close();
 		for (const { connection } of this.#students) connection?.socket.destroy();
-		await this.#save();
+		await this.#queueSave();
 	}
 
-	get #file(): string {
-		return join(this.#options.folder, "class.json");
+	/** Ignores errors: a folder that cannot be written to must not end the class. */
+	#saveInBackground(): void {
+		this.#queueSave().catch(() => {});
 	}
 
-	get resultsFile(): string {
-		return join(this.#options.folder, "results.csv");
+	#queueSave(): Promise<void> {
+		this.#saveQueue = this.#saveQueue.catch(() => {}).then(() => this.#save());
+		return this.#saveQueue;
 	}
 
-	/** A folder that cannot be written to must not end the class. */
-	#saveSoon(): void {
-		this.#save().catch(() => {});
-	}
-
-	/** Writes who took part, and the results as a table for spreadsheets. One write follows another, since they use the same temporary file. */
-	#save(): Promise<void> {
-		return (this.#saving = this.#saving.catch(() => {}).then(() => this.#write()));
-	}
-
-	async #write(): Promise<void> {
+	/** Writes the students' records as JSON, and their results as a CSV table for the teacher. */
+	async #save(): Promise<void> {
 		const records = this.#students.map(({ record }) => record);
-		await writeAtomically(this.#file, [JSON.stringify({ students: records }, null, "\t")]);
+		await writeAtomically(this.#recordsFile, [JSON.stringify({ students: records }, null, "\t")]);
 		const finds = this.#finds().filter(({ exponent }) => exponent !== RUMOUR);
 		const rows = records.map(({ id, name, level, next, passed }) => {
-			const found = finds.flatMap(({ exponent, finder }) => (finder === id ? `2^${exponent} - 1` : []));
-			return [name, id, level, passed.map((at) => new Date(at * 1_000).toISOString()).join(" "), next, found.join(", ")];
+			const primes = finds.filter(({ finder }) => finder === id).map(({ exponent }) => `2^${exponent} - 1`);
+			return [name, id, level, passed.map((at) => new Date(at * 1_000).toISOString()).join(" "), next, primes.join(", ")];
 		});
 		const table = [["name", "node", "level passed", "levels passed at", "next rule", "primes found"], ...rows];
-		await writeAtomically(this.resultsFile, [table.map((row) => `${row.map(cell).join(",")}\r\n`).join("")]);
+		await writeAtomically(this.resultsFile, [table.map((row) => `${row.map(escapeCsv).join(",")}\r\n`).join("")]);
 	}
+}
+
+function sendTo({ connection }: Student, message: FromClass): void {
+	if (connection !== null) sendMessage(connection.socket, message);
 }
 
 function isLinkEvent(message: Partial<FromStudent>): message is LinkEvent {
 	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
-	const isLine = message.type !== "says" || (typeof message.text === "string" && !message.text.includes("\n"));
-	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && isLine;
+	const isTextValid = message.type !== "says" || (typeof message.text === "string" && !message.text.includes("\n"));
+	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && isTextValid;
 }
 
-/** A quote before "=", "+", "-" and "@" keeps spreadsheets from running a name as a formula. */
-function cell(value: string | number): string {
+/** Also puts an apostrophe before a leading "=", "+", "-" or "@", so that a spreadsheet does not run a student's name as a formula. */
+function escapeCsv(value: string | number): string {
 	const text = String(value).replace(/^[=+\-@]/, "'$&");
 	return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

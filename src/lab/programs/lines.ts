@@ -1,19 +1,18 @@
-// Sends JSON messages over a connection, one a line, and reads lines with a limit on their length and their rate.
+// Newline-delimited messages over a stream, for the connections of users' programs and those between teacher and students.
 import type { Duplex } from "node:stream";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { LineSplitter } from "../../net/line-splitter.ts";
 import type { FromClass, FromStudent } from "./messages.ts";
 
-/** The longest line that a node reads. */
-const LINE_BYTES = 65_536;
-/** A sender that exceeds its rate is read again after this time. */
-const REST_MS = 200;
+/** The same limit as in the protocol between nodes. */
+const MAX_LINE_BYTES = 65_536;
+/** How long reading pauses when a sender exceeds its rate. */
+const THROTTLE_PAUSE_MS = 200;
 
 interface RateLimit {
 	readonly rate: Rate;
-	/** Whether the next line does not count. */
-	readonly isFree?: () => boolean;
-	/** Called each time that the sender exceeds the rate. */
+	/** Called once for each line. If it returns true, the line does not count towards the limit. */
+	readonly isExempt?: () => boolean;
 	readonly onExceeded: () => void;
 }
 
@@ -22,26 +21,27 @@ export function sendMessage(socket: Duplex, message: FromClass | FromStudent): v
 }
 
 /**
- * Reads a connection line by line. Invalid UTF-8 is dropped, as a node drops it, and a line that never ends closes the connection. A sender that
- * exceeds the limit is slowed down by TCP itself: its data stays unread for a moment.
+ * Reads a connection line by line. Lines with invalid UTF-8 are dropped, and a line that is too long closes the connection. If the sender exceeds the
+ * rate limit, no line is lost: reading pauses, and TCP's backpressure slows the sender down.
  */
-export function readLines(socket: Duplex, take: (line: string) => void, limit?: RateLimit): void {
-	const splitter = new LineSplitter(LINE_BYTES, { line: take, fault: (code) => code === "line-too-long" && socket.destroy() });
+export function readLines(socket: Duplex, onLine: (line: string) => void, limit?: RateLimit): void {
+	const splitter = new LineSplitter(MAX_LINE_BYTES, { line: onLine, fault: (code) => code === "line-too-long" && socket.destroy() });
 	const bucket = limit && new TokenBucket(Date.now(), limit.rate);
-	const read = (): void => {
+	const deliverLines = (): void => {
+		// Each take() passes one line to onLine.
 		while (!socket.destroyed && splitter.take()) {
-			if (bucket === undefined || limit?.isFree?.() === true || bucket.take(Date.now())) continue;
+			if (bucket === undefined || limit?.isExempt?.() === true || bucket.take(Date.now())) continue;
 			limit?.onExceeded();
 			socket.pause();
 			setTimeout(() => {
 				socket.resume();
-				read();
-			}, REST_MS).unref();
+				deliverLines();
+			}, THROTTLE_PAUSE_MS).unref();
 			return;
 		}
 	};
 	socket.on("data", (chunk: Buffer) => {
 		splitter.feed(chunk);
-		read();
+		deliverLines();
 	});
 }

@@ -1,5 +1,5 @@
-// The state of somebody's program as a node of the network, derived from the messages that it sends and receives. The page shows it like a node of this
-// program.
+// A user's program has no HTTP API, so the page cannot ask it for its state. This class infers the state (peers, largest prime, message log) from the
+// messages that the relay sees it send and receive, and presents it as a NodeView, the same interface through which the page reads our own nodes.
 import { count, MessageLog } from "../../daemon/reports/message-log.ts";
 import { mersenneDigits } from "../../daemon/reports/node-state.ts";
 import { type LinkState, type MessageEntry, NO_SEARCH, type NodeState, type NodeView } from "../../http/contract.ts";
@@ -8,31 +8,31 @@ import type { Message, Received } from "../../protocol/base/messages.ts";
 import { SeenMessages } from "../../protocol/base/seen-messages.ts";
 import { isKnown } from "../../search/exponents.ts";
 
-/** A line as the program wrote it, and what it means. */
-export interface Sent {
+export interface ParsedLine {
 	readonly text: string;
-	readonly received: Received<Message>;
+	readonly parsed: Received<Message>;
 }
 
-/** Exponent of the first Mersenne prime, which every node knows from the start. */
+/** The exponent of the first Mersenne prime, which every node knows from the start. */
 const FIRST_EXPONENT = 2;
 
 interface Dependencies {
 	readonly links: () => readonly LinkState[];
-	/** Returns who is credited with a prime that this node announced. */
-	readonly finderOf: (exponent: number, originator: number) => number;
+	/** Records that `originator` announced this prime, and returns the node that gets the credit for it. */
+	readonly creditFinder: (exponent: number, originator: number) => number;
 }
 
 export class ObservedNode implements NodeView {
 	/** A sleeping node neither sends nor receives. */
 	isAwake = true;
+	readonly log = new MessageLog();
 	readonly #id: number;
 	readonly #name: string;
 	readonly #dependencies: Dependencies;
-	readonly log = new MessageLog();
 	readonly #seen = new SeenMessages();
 	readonly #started = Date.now() / 1_000;
-	#lastId = 0;
+	/** The msg_id of the latest message other than a PRIME that the node sent. A PRIME may carry the msg_id of another node. */
+	#lastMessageId = 0;
 
 	constructor(id: number, name: string, dependencies: Dependencies) {
 		this.#id = id;
@@ -40,31 +40,31 @@ export class ObservedNode implements NodeView {
 		this.#dependencies = dependencies;
 	}
 
-	noteSent(peer: number, { received }: Sent): void {
-		if (received.kind === "fault") return;
-		const entry = { ...summaryOf(received), timestamp: Date.now() / 1_000, peer };
-		if (entry.msg_type !== "PRIME") this.#lastId = entry.msg_id;
-		this.#note(entry);
+	recordSent(peer: number, { parsed }: ParsedLine): void {
+		if (parsed.kind === "fault") return;
+		const entry = { ...summaryOf(parsed), timestamp: Date.now() / 1_000, peer };
+		if (entry.msg_type !== "PRIME") this.#lastMessageId = entry.msg_id;
+		this.#record(entry);
 	}
 
-	noteReceived(peer: number, { received }: Sent): void {
+	recordReceived(peer: number, { parsed }: ParsedLine): void {
 		const timestamp = Date.now() / 1_000;
-		if (received.kind === "fault") {
-			count(this.log.counts.faults, received.fault.code);
-			return this.log.add({ error: Object.values(received.fault).join(" "), timestamp, received: true, peer });
+		if (parsed.kind === "fault") {
+			count(this.log.counts.faults, parsed.fault.code);
+			return this.log.add({ error: Object.values(parsed.fault).join(" "), timestamp, received: true, peer });
 		}
-		const message = summaryOf(received);
-		const isOld =
-			received.kind === "message" && (message.msg_originator === this.#id || !this.#seen.remember(message.msg_originator, message.msg_id));
-		this.#note({ ...message, timestamp, received: true, peer, ...(isOld ? { duplicate: true } : {}) });
+		const message = summaryOf(parsed);
+		const { msg_originator, msg_id } = message;
+		const isDuplicate = parsed.kind === "message" && (msg_originator === this.#id || !this.#seen.remember(msg_originator, msg_id));
+		this.#record({ ...message, timestamp, received: true, peer, ...(isDuplicate && { duplicate: true }) });
 	}
 
-	/** A node that receives a known prime counts as knowing it, since its own test cannot be seen from outside. */
-	#note(entry: MessageEntry): void {
+	/** Logs a message. If it names a real Mersenne prime, we assume that the node accepts it, since the node's own test is not visible from outside. */
+	#record(entry: MessageEntry): void {
 		this.log.add(entry);
 		const { data: exponent, msg_originator, timestamp } = entry;
 		if (exponent === null || exponent === FIRST_EXPONENT || !isKnown(exponent)) return;
-		const finder = this.#dependencies.finderOf(exponent, msg_originator);
+		const finder = this.#dependencies.creditFinder(exponent, msg_originator);
 		const known = this.log.acceptedPrimes.find((discovery) => discovery.exponent === exponent);
 		if (known?.finder !== finder) this.log.discovered({ exponent, finder, timestamp });
 	}
@@ -72,10 +72,12 @@ export class ObservedNode implements NodeView {
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
-		const heard = acquaintances.flatMap(({ peer, heard: at }) => (peer === null || at === null ? [] : [[peer, at] as const]));
-		const peers = new Map(heard.filter(([, at]) => now - at <= STALE_AFTER_MS / 1_000));
-		const none = { exponent: FIRST_EXPONENT, finder: this.#id };
-		const largest = this.log.acceptedPrimes.reduce((most, one) => (one.exponent > most.exponent ? one : most), none);
+		// A correct node lists the peers from which it has recently received a message, each with the time of the last one.
+		const peers = new Map<number, number>();
+		for (const { peer, heard } of acquaintances)
+			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);
+		const initial = { exponent: FIRST_EXPONENT, finder: this.#id };
+		const largest = this.log.acceptedPrimes.reduce((max, prime) => (prime.exponent > max.exponent ? prime : max), initial);
 		return {
 			name: this.#name,
 			id: this.#id,
@@ -86,7 +88,7 @@ export class ObservedNode implements NodeView {
 			biggest_prime: largest.exponent,
 			biggest_prime_sender: largest.finder,
 			biggest_prime_digits: mersenneDigits(largest.exponent),
-			msg_id: this.#lastId + 1,
+			msg_id: this.#lastMessageId + 1,
 			awake: this.isAwake,
 			started: this.#started,
 			reset: null,
@@ -108,9 +110,9 @@ export class ObservedNode implements NodeView {
 	readonly onEntry: NodeView["onEntry"] = (listener) => this.log.onEntry(listener);
 }
 
-/** For a message type that the base protocol does not know, only the sender is known. */
-function summaryOf(received: Exclude<Received<Message>, { readonly kind: "fault" }>): Omit<MessageEntry, "timestamp" | "peer"> {
-	if (received.kind === "message") return received.message;
-	const { type: msg_type, forwarder } = received;
+/** A message of a type outside the base protocol is logged with just its type and its sender. */
+function summaryOf(parsed: Exclude<Received<Message>, { readonly kind: "fault" }>): Omit<MessageEntry, "timestamp" | "peer"> {
+	if (parsed.kind === "message") return parsed.message;
+	const { type: msg_type, forwarder } = parsed;
 	return { msg_type, msg_id: 0, msg_forwarder: forwarder, msg_originator: forwarder, ttl: 0, data: null };
 }

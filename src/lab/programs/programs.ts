@@ -1,21 +1,21 @@
-// Runs other people's programs on this machine as the nodes of one network: starts each with its port and its peers, and connects them through a relay.
+// Runs users' own node programs on this machine as one network, for `gimps-node cluster -- COMMAND`, `class` and `judge --network`.
+// The programs believe that they dial each other, but every message takes this path, on which the page can show and delay it:
+//   program -> AddressTranslator -> Relay -> AddressTranslator -> other program
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { startNodeHttp } from "../../http/serve.ts";
-import { endingOf, type NodeEvents, type NodeProcess } from "../cluster/node-process.ts";
+import type { Member } from "../cluster/conditions.ts";
+import { type NodeEvents, type NodeProcess, waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import type { LinkEvent } from "./messages.ts";
-import { startProgram, startsToListen, whyUnreached } from "./program-process.ts";
+import { explainUnreachable, startProgram, waitUntilListening } from "./program-process.ts";
 import type { ObservedNode } from "./observed-node.ts";
 import { Relay } from "./relay.ts";
 
-/**
- * The difference between the port on which a program listens and its number in the network, at which the other programs dial this process instead. No
- * network here has as many nodes.
- */
+/** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. No cluster has this many nodes. */
 export const PORT_OFFSET = 100;
-/** A program that does not listen by then is reported. */
+/** The user gets a warning if a program does not listen after this time. */
 const SLOW_START_MS = 20_000;
 
 interface ProgramsOptions {
@@ -24,9 +24,9 @@ interface ProgramsOptions {
 	readonly warn: (text: string) => void;
 }
 
-/** A node that is somebody's program, on this machine or on a student's. */
+/** A user's program that runs as a node, on this machine or on a student's. */
 export interface Program extends Omit<NodeProcess, "send"> {
-	/** What the relay sees of it. */
+	/** Its state, as far as the relay can infer it from its messages. */
 	readonly node: ObservedNode;
 }
 
@@ -37,64 +37,66 @@ export class Programs {
 
 	constructor(options: ProgramsOptions) {
 		const { basePort, warn } = options;
-		// The last number before the ports on which programs listen.
-		const caller = basePort + PORT_OFFSET - 1;
-		const flooding = new Set<number>();
+		// The relay needs an id of its own for test broadcasts. This one lies between the ids of the nodes and the ports of their programs.
+		const injectorId = basePort + PORT_OFFSET - 1;
+		const reportedFloods = new Set<number>();
 		const onFlood = (id: number): void => {
-			if (!flooding.has(id)) warn(`node ${id} sends too many messages; it is slowed down`);
-			flooding.add(id);
+			if (!reportedFloods.has(id)) warn(`node ${id} sends too many messages; it is slowed down`);
+			reportedFloods.add(id);
+		};
+		const sendToRelay = (event: LinkEvent): void => {
+			if (!this.relay.handleEvent(event)) onFlood(event.from);
 		};
 		this.#options = options;
-		this.relay = new Relay(caller);
-		const sendToRelay = (event: LinkEvent): void => {
-			if (!this.relay.take(event)) onFlood(event.from);
-		};
-		this.#translator = new AddressTranslator({ caller, warn, onFlood, sendToRelay });
-		this.introduce(caller);
+		this.relay = new Relay(injectorId);
+		this.#translator = new AddressTranslator({ injectorId, warn, onFlood, sendToRelay });
+		this.introduce(injectorId);
 	}
 
-	/** Reserves the ports at which these nodes can be dialled; rejects with the system's error. */
+	/** Listens on the ports at which these nodes are dialled. Rejects if one of the ports is in use. */
 	async open(ids: readonly number[]): Promise<void> {
-		for (const id of ids) await this.#translator.represent(id, true);
+		for (const id of ids) await this.#translator.openProxy(id, true);
 	}
 
-	/** Lets the programs on this machine dial that node, wherever it runs. */
+	/** Makes a node reachable for the programs on this machine, wherever it runs. */
 	introduce(id: number): void {
-		void this.#translator.represent(id);
+		void this.#translator.openProxy(id);
 	}
 
-	/** command: may contain {port}, {peers} and {folder}. */
+	/** Starts a program as node `id`. The command may contain the placeholders {port}, {peers} and {folder}. */
 	start(command: readonly string[], id: number, peers: readonly number[], events: Partial<NodeEvents>): Program {
-		const { folder, warn } = this.#options;
-		const place = { port: id + PORT_OFFSET, peers, folder: join(folder, `node-${id}`) };
-		if (command.some((word) => word.includes("{folder}"))) mkdirSync(place.folder, { recursive: true });
-		this.#translator.add(id, place.port);
-		const child = startProgram(command, place);
-		createInterface({ input: child.stdout }).on("line", events.onLog ?? (() => {}));
-		const node = this.relay.join(id, String(id), (event) => this.#translator.take(event), events.onHeld);
-		const ended = endingOf(child, events.onStderr).finally(() => this.relay.leave(id));
-		const listens = startsToListen(child, place.port);
-		const slow = setTimeout(() => void whyUnreached(place.port, "yet").then((reason) => warn(`node ${id}: ${reason}`)), SLOW_START_MS);
-		void listens.then(() => clearTimeout(slow));
-		return { node, pid: child.pid ?? 0, listens, ended, stop: () => void child.kill("SIGTERM"), kill: () => child.kill("SIGKILL") };
+		const port = id + PORT_OFFSET;
+		const folder = join(this.#options.folder, `node-${id}`);
+		if (command.some((word) => word.includes("{folder}"))) mkdirSync(folder, { recursive: true });
+		this.#translator.addProgram(id, port);
+		const child = startProgram(command, { port, peers, folder });
+		createInterface({ input: child.stdout }).on("line", (line) => events.onLog?.(line));
+		const node = this.relay.join(id, String(id), (event) => this.#translator.deliver(event), events.onHeld);
+		const ended = waitForExit(child, events.onStderr).finally(() => this.relay.leave(id));
+		const slowStartTimer = setTimeout(
+			async () => this.#options.warn(`node ${id}: ${await explainUnreachable(port, "yet")}`),
+			SLOW_START_MS,
+		);
+		const listening = waitUntilListening(child, port).finally(() => clearTimeout(slowStartTimer));
+		return { node, pid: child.pid ?? 0, listening, ended, stop: () => child.kill("SIGTERM"), kill: () => child.kill("SIGKILL") };
 	}
 }
 
-/** Makes a program a node that a cluster can supervise: the relay carries out the cluster's orders, and the node's state is served over HTTP. */
-export function nodeOfProgram({ port: id, http }: Readonly<Record<"port" | "http", number>>, program: Program, relay: Relay): NodeProcess {
+/** Adapts a program to the interface that a cluster supervises. The relay applies the network conditions for it, and this process serves its HTTP API. */
+export function nodeOfProgram({ port: id, http }: Member, program: Program, relay: Relay): NodeProcess {
 	const { node, ended, kill } = program;
 	const control = {
 		sleep: () => void (node.isAwake = false),
 		wakeUp: () => void (node.isAwake = true),
-		// Nothing but a restart brings back the first state of an unknown program.
+		// The only way to reset an arbitrary program is to kill it. The cluster then restarts it.
 		reset: () => void kill(),
-		rumour: (hops: number | null) => relay.rumour(id, hops),
+		rumour: (hops: number | null) => relay.startBroadcast(id, hops),
 	};
-	const serve = async (): Promise<boolean> => {
-		if (!(await program.listens)) return false;
+	const serveHttp = async (): Promise<boolean> => {
+		if (!(await program.listening)) return false;
 		const server = await startNodeHttp({ host: "127.0.0.1", port: http, view: node, control });
 		void ended.then(() => server.close());
 		return true;
 	};
-	return { ...program, listens: serve(), send: (message) => void (message.type !== "check" && relay.instruct(id, message)) };
+	return { ...program, listening: serveHttp(), send: (message) => message.type !== "check" && relay.control(id, message) };
 }

@@ -1,5 +1,6 @@
-// A student's end of a class: runs the student's program, connects it to the class's network, and has the judge examine it.
-// The program keeps running while the teacher's program restarts. This process ends with the program, the class or Ctrl-C, and leaves no process behind.
+// The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the student's program, tunnels the program's connections
+// through one connection to the teacher, and tests the program with the judge, the conformance test of the course.
+// The program keeps running while the teacher restarts the class. This process exits when the program does, when the class is over, or on Ctrl-C.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -7,223 +8,201 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { hostname, networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
-import { text as textOf } from "node:stream/consumers";
+import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError, onEndSignal } from "../../cli/endings.ts";
 import type { Address } from "../../common/address.ts";
-import { endingOf } from "../cluster/node-process.ts";
+import { waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
-import type { FromClass, FromStudent } from "./messages.ts";
-import { startProgram, startsToListen } from "./program-process.ts";
+import type { FromClass, FromStudent, JoinRequest, Welcome } from "./messages.ts";
+import { startProgram, waitUntilListening } from "./program-process.ts";
 import { PORT_OFFSET } from "./programs.ts";
 
-/** Levels of the judge that examine a single node. The first one is quick, so that the class sees something soon. */
-const LEVELS = [1, 7] as const;
-const CONNECT_EVERY_MS = 1_000;
-/** An empty line shows the class that this end is still there. */
-const BEAT_MS = 5_000;
-/** Messages are dropped while this much waits for a slow network. */
-const UNSENT_BYTES = 1_048_576;
-/** The last characters of the program's stderr that the class is told. It keeps only the beginning of a longer message, and the error stands at the end. */
-const LAST_CHARACTERS = 1_000;
+/** The judge runs twice: first only level 1, which is quick and gives the class an early result, then all levels up to 7. */
+const JUDGED_LEVELS = [1, 7] as const;
+const RECONNECT_INTERVAL_MS = 1_000;
+const HEARTBEAT_INTERVAL_MS = 5_000;
+/** Messages to the teacher are dropped while this much is waiting to be sent. */
+const MAX_UNSENT_BYTES = 1_048_576;
+/** How much of a crashed program's stderr is reported. The teacher would truncate a longer text at its end, which is where the error is. */
+const REPORTED_STDERR_CHARACTERS = 1_000;
 const CLASS_ENDED = "the class has ended, or cannot be reached";
 
 interface StudentOptions {
-	/** With {port}, {peers} and {folder} in it. */
-	readonly command: readonly string[];
-	/** False if the command is our own daemon. */
-	readonly isJudged: boolean;
-}
-
-interface ClassOptions extends StudentOptions {
 	readonly teacher: Address;
 	readonly name: string;
-	/** How long to wait for the teacher's program after a disconnection. */
+	/** Starts the student's program. May contain {port}, {peers} and {folder}. */
+	readonly command: readonly string[];
+	/** False if the student has no program and runs our own daemon instead. */
+	readonly isJudged: boolean;
+	/** How long to keep trying to reconnect to the teacher. */
 	readonly waitSeconds: number;
 }
 
-/** Takes part in a class, and then ends the process. */
-export async function attendClass({ teacher, name, waitSeconds, ...options }: ClassOptions): Promise<void> {
-	let socket: Socket | null = await open(teacher).catch(({ message }: Error) => {
-		const place = `${teacher.host}:${teacher.port}`;
-		throw new CommandError(
-			`no class answers at ${place} (${message}): check the command that the teacher's machine shows, and the network connection`,
-		);
+/** Takes part in a class, and then exits the process. */
+export async function attendClass(options: StudentOptions): Promise<void> {
+	const { teacher, name, waitSeconds } = options;
+	let socket: Socket | null = await connectTo(teacher).catch(({ message }: Error) => {
+		const remedy = "check the command that the teacher's machine shows, and the network connection";
+		throw new CommandError(`no class answers at ${teacher.host}:${teacher.port} (${message}): ${remedy}`);
 	});
 	const student = new Student(options);
-	onEndSignal(() => void student.end());
-	const key = keyOf(name);
+	onEndSignal(() => void student.exit());
+	const key = studentKey(name);
 	while (socket !== null) {
 		await student.attend(socket, { type: "joins", name, key });
 		if (waitSeconds > 0) print(`${CLASS_ENDED}; trying to reach it again for ${waitSeconds} s`);
-		socket = await reopen(teacher, waitSeconds);
+		socket = await reconnect(teacher, waitSeconds);
 	}
-	await student.end(CLASS_ENDED);
+	await student.exit(CLASS_ENDED);
 }
 
 class Student {
 	readonly #options: StudentOptions;
-	readonly #stopped = new AbortController();
+	readonly #exiting = new AbortController();
 	readonly #folder = mkdtempSync(join(tmpdir(), "gimps-class-"));
 	#socket: Socket | null = null;
 	#translator: AddressTranslator | null = null;
-	#child: ChildProcess | null = null;
-	/** The number of this node in the class. */
+	#program: ChildProcess | null = null;
+	/** The node id that the teacher has assigned; 0 before the first welcome. */
 	#id = 0;
-	/** What the class must know of the program, in messages that are repeated after a reconnection. */
-	#reports: FromStudent[] = [];
+	/** The latest status report of each type. They are sent again after a reconnection. */
+	readonly #reports = new Map<FromStudent["type"], FromStudent>();
 	#judging: Promise<void> = Promise.resolve();
 
 	constructor(options: StudentOptions) {
 		this.#options = options;
 	}
 
-	/** Takes part over this connection. Resolves when it closes. */
-	async attend(socket: Socket, joins: Extract<FromStudent, { readonly type: "joins" }>): Promise<void> {
+	/** Joins the class over this connection. Resolves when the connection closes. */
+	async attend(socket: Socket, request: JoinRequest): Promise<void> {
 		this.#socket = socket;
 		socket.on("error", () => {});
-		readLines(socket, (line) => this.#take(JSON.parse(line) as FromClass));
-		sendMessage(socket, this.#id === 0 ? joins : { ...joins, id: this.#id });
-		const beat = setInterval(() => socket.write("\n"), BEAT_MS);
+		readLines(socket, (line) => this.#handleMessage(JSON.parse(line) as FromClass));
+		sendMessage(socket, this.#id === 0 ? request : { ...request, id: this.#id });
+		const heartbeat = setInterval(() => socket.write("\n"), HEARTBEAT_INTERVAL_MS);
 		await new Promise((resolve) => socket.once("close", resolve));
-		clearInterval(beat);
+		clearInterval(heartbeat);
 		this.#translator?.disconnect();
-		// end() is about to exit.
-		if (this.#stopped.signal.aborted) await new Promise(() => {});
+		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
+		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
 
-	/** reason: printed as an error; without it the student left on purpose. */
-	async end(reason?: string): Promise<void> {
-		if (this.#stopped.signal.aborted) return;
-		this.#stopped.abort();
-		this.#child?.kill("SIGKILL");
+	/** Kills the program and the judge, and exits the process. With an error message the exit code is 1. */
+	async exit(error?: string): Promise<void> {
+		if (this.#exiting.signal.aborted) return;
+		this.#exiting.abort();
+		this.#program?.kill("SIGKILL");
 		await this.#judging;
 		rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
-		if (reason !== undefined) print(`gimps-node: ${reason}`);
-		process.exit(reason === undefined ? 0 : 1);
+		if (error !== undefined) print(`gimps-node: ${error}`);
+		process.exit(error === undefined ? 0 : 1);
 	}
 
-	#take(message: FromClass): void {
-		if (message.type === "welcome") void this.#welcome(message);
-		else if (message.type === "meet") void this.#translator?.represent(message.id);
-		else if (message.type === "refused") void this.end(message.reason);
-		else this.#translator?.take(message);
+	#handleMessage(message: FromClass): void {
+		if (message.type === "welcome") void this.#onWelcome(message);
+		else if (message.type === "meet") void this.#translator?.openProxy(message.id);
+		else if (message.type === "refused") void this.exit(message.reason);
+		else this.#translator?.deliver(message);
 	}
 
-	async #welcome({ id, caller: pageUsers, peers, others }: Extract<FromClass, { readonly type: "welcome" }>): Promise<void> {
-		const isReturning = id === this.#id;
-		if (!isReturning) {
+	/** Starts the program under the assigned id. After a reconnection with the same id, the program simply keeps running. */
+	async #onWelcome({ id, caller: injectorId, peers, others }: Welcome): Promise<void> {
+		const isSameId = id === this.#id;
+		if (!isSameId) {
 			this.#id = id;
 			const onFlood = (): void => this.#send({ type: "floods" });
-			this.#translator = new AddressTranslator({ caller: pageUsers, warn: print, onFlood, sendToRelay: (event) => this.#send(event) });
-			this.#translator.add(id, id + PORT_OFFSET);
+			this.#translator = new AddressTranslator({ injectorId, warn: print, onFlood, sendToRelay: (event) => this.#send(event) });
+			this.#translator.addProgram(id, id + PORT_OFFSET);
 		}
 		const translator = this.#translator!;
-		for (const other of [pageUsers, ...others]) await translator.represent(other);
-		if (isReturning) return this.#reports.forEach((message) => this.#send(message));
-		// A teacher who starts a new class gives new numbers, and a program cannot change its port while it runs.
-		const earlier = this.#child;
-		this.#child = null;
-		earlier?.kill("SIGKILL");
-		this.#run(
-			id + PORT_OFFSET,
-			peers.map((peer) => translator.portOf(peer)),
-		);
-	}
-
-	#run(port: number, peers: readonly number[]): void {
-		const child = startProgram(this.#options.command, { port, peers, folder: this.#folder });
-		this.#child = child;
-		this.#reports = [];
-		print(`you are node ${this.#id} of the class; your node listens on ${port}. Ctrl-C leaves the class`);
-		child.stdout.pipe(process.stdout);
-		void this.#watch(child);
-		this.#judging = this.#judge(child, port).catch((error: unknown) => {
-			if (!this.#stopped.signal.aborted) throw error;
+		for (const other of [injectorId, ...others]) await translator.openProxy(other);
+		if (isSameId) return this.#reports.forEach((report) => this.#send(report));
+		// A new id means a new port, so a program that still runs under the old one has to be restarted.
+		this.#program?.kill("SIGKILL");
+		const port = id + PORT_OFFSET;
+		const peerPorts = peers.map((peer) => translator.proxyPortOf(peer));
+		const program = startProgram(this.#options.command, { port, peers: peerPorts, folder: this.#folder });
+		this.#program = program;
+		this.#reports.clear();
+		print(`you are node ${id} of the class; your node listens on ${port}. Ctrl-C leaves the class`);
+		program.stdout.pipe(process.stdout);
+		void this.#exitWith(program);
+		this.#judging = this.#judge(program, port).catch((error: unknown) => {
+			if (!this.#exiting.signal.aborted) throw error;
 		});
 	}
 
-	/** When the program ends, the class is told why, and this process ends too. */
-	async #watch(child: ChildProcess): Promise<void> {
-		const { how, stderrEnd } = await endingOf(child, (text) => process.stderr.write(text));
-		if (this.#child !== child || this.#stopped.signal.aborted) return;
-		this.#send({ type: "ends", words: `your node ${how}\n${stderrEnd.slice(-LAST_CHARACTERS)}`.trim() });
-		await this.end(`your node ${how}`);
+	/** Waits until the program exits, reports the reason to the teacher, and exits too. */
+	async #exitWith(program: ChildProcess): Promise<void> {
+		const { description, stderrTail } = await waitForExit(program, (text) => process.stderr.write(text));
+		if (this.#program !== program || this.#exiting.signal.aborted) return;
+		this.#send({ type: "ends", words: `your node ${description}\n${stderrTail.slice(-REPORTED_STDERR_CHARACTERS)}`.trim() });
+		await this.exit(`your node ${description}`);
 	}
 
-	/** Has the judge examine the program level by level. Rejects when the student leaves. */
-	async #judge(child: ChildProcess, port: number): Promise<void> {
+	/** Waits until the program listens, then runs the judge on separate copies of it. Rejects if the student leaves meanwhile. */
+	async #judge(program: ChildProcess, port: number): Promise<void> {
 		const { command, isJudged } = this.#options;
-		if (!(await startsToListen(child, port))) return;
+		if (!(await waitUntilListening(program, port))) return;
 		this.#report({ type: "listens", isJudged });
 		if (!isJudged) return;
-		for (const most of LEVELS) {
-			const { level, next } = await judge(command, most, this.#stopped.signal);
-			this.#report({ type: "passes", level, next });
-			if (level < most) {
-				// PowerShell takes {port} without quotes for a block of code.
-				const typed = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
-				const verdict = level === 0 ? "your node does not pass level 1 yet" : `the judge passed your node up to level ${level}`;
-				return print(`${verdict}; node bin/gimps-node.js judge --level ${level + 1} -- ${typed} shows what is missing`);
-			}
+		for (const maxLevel of JUDGED_LEVELS) {
+			const failed = await firstFailedCheck(command, maxLevel, this.#exiting.signal);
+			this.#report({ type: "passes", level: failed === undefined ? maxLevel : failed.level - 1, next: failed?.sentence ?? "" });
+			if (failed === undefined) continue;
+			// PowerShell would read an unquoted {port} as a block of code.
+			const quoted = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
+			const verdict =
+				failed.level === 1 ? "your node does not pass level 1 yet" : `the judge passed your node up to level ${failed.level - 1}`;
+			return print(`${verdict}; node bin/gimps-node.js judge --level ${failed.level} -- ${quoted} shows what is missing`);
 		}
-		print(`the judge passed your node up to level ${LEVELS.at(-1)}`);
+		print(`the judge passed your node up to level ${JUDGED_LEVELS.at(-1)}`);
 	}
 
 	#report(message: FromStudent): void {
-		this.#reports = [...this.#reports.filter(({ type }) => type !== message.type), message];
+		this.#reports.set(message.type, message);
 		this.#send(message);
 	}
 
 	#send(message: FromStudent): void {
-		const { writable = false, writableLength = 0 } = this.#socket ?? {};
-		if (writable && writableLength < UNSENT_BYTES) sendMessage(this.#socket!, message);
+		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES) sendMessage(this.#socket, message);
 	}
 }
 
-async function open({ host, port }: Address): Promise<Socket> {
+async function connectTo({ host, port }: Address): Promise<Socket> {
 	const socket = connect(port, host);
 	await once(socket, "connect");
 	return socket;
 }
 
-/** Returns null if the class does not answer in time. */
-async function reopen(teacher: Address, waitSeconds: number): Promise<Socket | null> {
-	for (const deadline = Date.now() + waitSeconds * 1_000; Date.now() < deadline; await sleep(CONNECT_EVERY_MS)) {
-		const socket = await open(teacher).catch(() => null);
+/** Returns null if the teacher cannot be reached in time. */
+async function reconnect(teacher: Address, waitSeconds: number): Promise<Socket | null> {
+	for (const deadline = Date.now() + waitSeconds * 1_000; Date.now() < deadline; await sleep(RECONNECT_INTERVAL_MS)) {
+		const socket = await connectTo(teacher).catch(() => null);
 		if (socket !== null) return socket;
 	}
 	return null;
 }
 
-/** Identifies a student's machine, folder and name, so that two students with the same name keep their own numbers. */
-function keyOf(name: string): string {
-	const addresses = Object.values(networkInterfaces()).flatMap((networks = []) =>
-		networks.flatMap(({ internal, mac }) => (internal ? [] : mac)),
-	);
-	const parts = [hostname(), ...new Set(addresses), process.cwd(), name];
+/** Returns a hash of the machine, the folder and the name, by which the teacher tells apart two students with the same name. */
+function studentKey(name: string): string {
+	const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+	const macAddresses = new Set(interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac));
+	const parts = [hostname(), ...macAddresses, process.cwd(), name];
 	return createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 32);
 }
 
-interface Judged {
-	/** The highest level up to which the program keeps all rules; 0: not even the first. */
-	readonly level: number;
-	/** The first rule that it breaks; "" if it keeps them all. */
-	readonly next: string;
-}
-
-/** Runs the judge in a process of its own, which ends all nodes that it starts. */
-async function judge(command: readonly string[], most: number, signal: AbortSignal): Promise<Judged> {
-	const args = [process.argv[1]!, "judge", `--level=${most}`, "--json", "--", ...command];
-	const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
-	signal.addEventListener("abort", () => child.kill("SIGTERM"));
-	const verdict = await textOf(child.stdout);
+/** Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program does not pass, if there is one. */
+async function firstFailedCheck(command: readonly string[], maxLevel: number, signal: AbortSignal) {
+	const args = [process.argv[1]!, "judge", `--level=${maxLevel}`, "--json", "--", ...command];
+	const judge = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
+	signal.addEventListener("abort", () => judge.kill("SIGTERM"));
+	const report = await readText(judge.stdout);
 	signal.throwIfAborted();
-	type Check = Readonly<Record<"sentence" | "outcome", string>> & { readonly level: number };
-	const { checks } = JSON.parse(verdict) as { readonly checks: readonly Check[] };
-	const [broken] = checks.filter(({ outcome }) => outcome !== "passed").toSorted((one, other) => one.level - other.level);
-	return { level: broken === undefined ? most : broken.level - 1, next: broken?.sentence ?? "" };
+	const { checks } = JSON.parse(report) as { checks: { level: number; sentence: string; outcome: string }[] };
+	return checks.toSorted((a, b) => a.level - b.level).find(({ outcome }) => outcome !== "passed");
 }
 
 function print(line: string): void {

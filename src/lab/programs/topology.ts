@@ -1,24 +1,21 @@
-// Chooses the peers with which each node of a cluster starts. By default the nodes form a chain, and find the others by themselves. With --links they form a
-// ring with chords, in which each node has a few links.
+// Chooses the peers that each node of a cluster connects to when it starts. By default the nodes form a chain, and discover the others through gossip.
+// With --links N they form a ring with chords (shortcuts across the ring), in which each node has about N links.
 
-/** Returns the indices of a node's first peers. They all precede the node, because they are already running when it starts. */
-export function givenPeers(index: number, nodes: number, links: number | null): number[] {
+/** Returns the indices of a node's initial peers. Each link is listed only at its later node, so that a node dials peers that were started before it. */
+export function givenPeers(index: number, nodeCount: number, linksPerNode: number | null): number[] {
 	if (index === 0) return [];
-	if (links === null) return [index - 1];
-	const given = new Set([index - 1]);
-	if (index === nodes - 1 && links > 1) given.add(0);
-	for (const partner of chordsOf(index, nodes, links - 2)) if (partner < index) given.add(partner);
-	return [...given];
-}
-
-/**
- * Returns the nodes to which a node is linked across the ring. Nodes with an even index are linked to odd ones, so that all have the same number of links. The
- * first chord spans five twelfths of the ring: with 12 nodes, as `npm start` has, no other span gives shorter paths.
- */
-function chordsOf(index: number, nodes: number, count: number): number[] {
-	const chords = Math.max(0, Math.min(count, Math.floor(nodes / 2) - 1));
-	return Array.from({ length: chords }, (_, chord) => {
-		const span = 2 * Math.floor((nodes * 5) / 24) + 1 - 2 * chord;
-		return (index + (index % 2 === 0 ? span : -span) + 2 * nodes) % nodes;
-	});
+	if (linksPerNode === null) return [index - 1];
+	const peers = new Set([index - 1]);
+	// The last node closes the ring, which accounts for two links of each node. The remaining links are chords.
+	if (index === nodeCount - 1 && linksPerNode > 1) peers.add(0);
+	const chordCount = Math.min(linksPerNode - 2, Math.floor(nodeCount / 2) - 1);
+	// The first chord spans about 5/12 of the ring: with the 12 nodes of `npm start`, no other span gives shorter paths.
+	const firstSpan = 2 * Math.floor((nodeCount * 5) / 24) + 1;
+	for (let chord = 0; chord < chordCount; chord++) {
+		// Spans are odd. Even nodes count forwards and odd nodes backwards, so the two ends of a chord choose each other.
+		const span = firstSpan - 2 * chord;
+		const partner = (index + (index % 2 === 0 ? span : -span) + 2 * nodeCount) % nodeCount;
+		if (partner < index) peers.add(partner);
+	}
+	return [...peers];
 }

@@ -125,7 +125,7 @@ require("node:net").createServer((link) => {
 	link.on("error", () => {});
 }).listen(port, "127.0.0.1");`;
 
-test.concurrent("a single check can be run alone, and names a node that freezes at an unknown type", async () => {
+test.concurrent("--check runs a single check, and that check detects a node that freezes on an unknown message type", async () => {
 	const node = [process.execPath, "-e", FREEZES, "{port}"];
 	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => judged(ground, node, ["--check", id])));
 	expect(pong).toMatchObject({ passed: true, code: 0, checks: [{ id: "pong", outcome: "passed" }] });

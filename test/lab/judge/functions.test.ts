@@ -21,7 +21,7 @@ async function failures(respond: Respond | undefined): Promise<Record<"failed" |
 }
 
 test.each([
-	["the program's own routine", undefined],
+	["the built-in respond function", undefined],
 	["a correct function", right],
 ])("%s passes", async (_, respond) => {
 	expect(await failures(respond)).toEqual({ failed: [], "not reached": [] });

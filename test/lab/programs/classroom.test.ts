@@ -1,4 +1,4 @@
-// The teacher's side of a class, with plain sockets as students: their numbers, their results, and what the page shows.
+// The teacher's side of a class, with plain sockets as students: their node ids, their results, and what the page shows.
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
@@ -21,7 +21,7 @@ let port: number;
 let classroom: Classroom;
 const sockets: Socket[] = [];
 
-/** Opens a class that gives new students the numbers after this one. whileStarting: called before it admits students. */
+/** Opens a class that gives new students the ids after `before`. `whileStarting` is called before it admits students. */
 async function openClass(before = 10, whileStarting?: (opened: Classroom) => Promise<void>): Promise<Classroom> {
 	port = await freePorts();
 	let last = before;
@@ -68,7 +68,7 @@ afterEach(async () => {
 	await rm(folder, { recursive: true, force: true });
 });
 
-test("two students with the same name keep their numbers when they return in another order, also after the teacher's program restarts", async () => {
+test("two students with the same name keep their ids when they return in another order, even after the teacher's program restarts", async () => {
 	const [one, other] = [await enter("ben", "machine 1"), await enter("ben", "machine 2")];
 	expect([one.id, other.id]).toEqual([11, 12]);
 	expect(classroom.students.map(({ name }) => name)).toEqual(["ben", "ben 2"]);
@@ -81,14 +81,14 @@ test("two students with the same name keep their numbers when they return in ano
 	expect((await enter("anna", "machine 3")).id).toBe(13);
 });
 
-test("two programs of one student return to their own numbers after a disconnection", async () => {
+test("two programs of one student get their own ids back after a disconnection", async () => {
 	const [one, other] = [await enter("ben", "machine 1"), await enter("ben", "machine 1")];
 	await Promise.all([one.leave(), other.leave()]);
 	expect((await enter("ben", "machine 1", other.id)).id).toBe(other.id);
 	expect((await enter("ben", "machine 1", one.id)).id).toBe(one.id);
 });
 
-test("two programs of one student who wait for the teacher's program get different numbers", async () => {
+test("two programs of one student who wait for the teacher's program get different ids", async () => {
 	await enter("ben", "machine 1");
 	await classroom.close();
 	const programs = [duplexPair(), duplexPair()];
@@ -108,7 +108,7 @@ test("two programs of one student who wait for the teacher's program get differe
 	for (const [own] of programs) own.destroy();
 });
 
-test("a class with other ports gives the students of an earlier one new numbers, and keeps their levels", async () => {
+test("a class with other ports gives the students of an earlier one new ids, and keeps their levels", async () => {
 	const { sendToClass } = await enter("anna", "machine 1");
 	sendToClass({ type: "passes", level: 3 });
 	await until("she was judged", () => classroom.students[0]?.level === 3);
@@ -135,7 +135,7 @@ test("the page shows why a student has no level yet", async () => {
 	expect(shown()).toMatchObject({ level: 1, condition: "ended", last_words: expect.stringContaining("NameError: ttl") });
 });
 
-test("the page shows the error of a program that has written much before it", async () => {
+test("the page shows the error of a program even after a lot of other output", async () => {
 	const program =
 		'for (let i = 0; i < 100; i++) console.error("debug line " + i + " of my node, all is well"); throw new Error("my table is broken")';
 	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${port}`, "--wait", "0", "--", process.execPath, "--eval", program]);
@@ -145,7 +145,7 @@ test("the page shows the error of a program that has written much before it", as
 	await student.ended;
 });
 
-test("a student who has corrected the function is no longer shown as crashed, also after a restart", async () => {
+test("a student who has corrected the function is no longer shown as crashed, even after a restart", async () => {
 	const { sendToClass } = await enter("anna", "machine 1");
 	sendToClass({ type: "ends", words: "the function never ends" });
 	sendToClass({ type: "listens", isJudged: true });
@@ -170,7 +170,7 @@ test("the table of results has a student's primes without test broadcasts, and a
 	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1$/);
 });
 
-test("of many connections that never ask to join only the latest are kept, and students can still join", async () => {
+test("if many connections never ask to join, the oldest are closed, and students can still join", async () => {
 	const { id } = await enter("anna", "machine 1");
 	let closed = 0;
 	for (let count = 0; count < 200; count++) sockets.push(connect(port, "127.0.0.1").on("close", () => closed++));
@@ -183,6 +183,6 @@ test("the teacher's program cannot start the node of a student who has left", as
 	const { id, leave } = await enter("anna", "machine 1");
 	await leave();
 	const program: Program = classroom.start(id, [], {})!;
-	expect(await program.listens).toBe(false);
-	expect((await program.ended).hasLeft).toBe(true);
+	expect(await program.listening).toBe(false);
+	expect((await program.ended).hasLeftClass).toBe(true);
 });

@@ -1,211 +1,207 @@
-// The trials of levels 1 and 2: the node answers PING, splits the stream into messages, and survives invalid input. checks.ts has the rule behind each id,
-// trial.ts explains how a check passes and fails.
+// The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte stream into messages, and survive invalid input.
+// Each exported function is one scenario ("trial") with its own copy of the node. ../checks.ts states the rule behind each check id, and ../trial.ts
+// has the harness. The arguments after an assertion's reason are the messages that the user sees if it fails.
 import type { CheckId } from "../checks.ts";
-import { type Entry, faultOf, messageOf, ofType } from "../conversation.ts";
-import type { Fields, PlayedLink } from "../played-peer.ts";
-import { demand, PROMPT_MS, QUIET_MS, type Trial, Unreached } from "../trial.ts";
+import { type Entry, explainInvalid, messageOf } from "../conversation.ts";
+import type { FakeLink, Fields } from "../fake-peer.ts";
+import { assert, NotReached, QUIET_MS, RESPONSE_MS, type Trial } from "../trial.ts";
 
 export async function answering(trial: Trial): Promise<void> {
 	await trial.start();
-	const one = trial.play();
-	const link = await one.dial(trial.id);
+	const peer = trial.createPeer();
+	const link = await peer.dial(trial.id);
 	await trial.check("pong", async () => {
-		const { entry } = link.send("PING");
-		const answer = await trial.until(() => pongs(link)[0], PROMPT_MS);
-		demand(answer !== undefined, `no PONG within ${PROMPT_MS / 1_000} s`, [entry, ...link.received]);
+		const ping = link.send("PING");
+		const pong = await trial.poll(() => link.messages("PONG")[0], RESPONSE_MS);
+		assert(pong !== undefined, `no PONG within ${RESPONSE_MS / 1_000} s`, ping, ...link.received);
 	});
 	await trial.check("pong-fields", () => {
-		const answer = link.received.find((line) => /PONG/.test(line.text));
-		if (answer === undefined) throw new Unreached("there is no PONG to check");
+		const answer = link.received.find(({ text }) => text.includes("PONG"));
+		if (answer === undefined) throw new NotReached("there is no PONG to check");
 		const message = messageOf(answer);
-		demand(message !== null, `it is not a PONG: ${faultOf(answer)}`, [answer]);
-		demand(message.msg_forwarder === trial.id, `msg_forwarder is ${message.msg_forwarder}, not ${trial.id}`, [answer]);
-		demand(message.ttl === 0, `ttl is ${message.ttl}`, [answer]);
+		assert(message !== null, `it is not a valid PONG: ${explainInvalid(answer)}`, answer);
+		assert(message.msg_forwarder === trial.id, `msg_forwarder is ${message.msg_forwarder}, not ${trial.id}`, answer);
+		assert(message.ttl === 0, `ttl is ${message.ttl}`, answer);
 	});
-	await trial.check("pong-each", () => answersEach(trial));
+	await trial.check("pong-each", () => assertAnswersEachPing(trial));
 	await trial.check("closed-link", async () => {
-		(await one.dial(trial.id)).close();
-		await answersEach(trial);
+		(await peer.dial(trial.id)).close();
+		await assertAnswersEachPing(trial);
 	});
 }
 
-async function answersEach(trial: Trial): Promise<void> {
-	const link = await trial.play().dial(trial.id);
-	const sent = [link.send("PING"), link.send("PING"), link.send("PING")].map(({ entry }) => entry);
-	await trial.until(() => pongs(link).length >= sent.length, PROMPT_MS);
-	const answers = pongs(link);
-	demand(answers.length === sent.length, `${sent.length} PINGs, ${answers.length} PONGs`, [...sent, ...answers]);
+async function assertAnswersEachPing(trial: Trial): Promise<void> {
+	const link = await trial.connect();
+	const pings = [link.send("PING"), link.send("PING"), link.send("PING")];
+	await trial.poll(() => link.messages("PONG").length >= pings.length, RESPONSE_MS);
+	const pongs = link.messages("PONG");
+	assert(pongs.length === pings.length, `${pings.length} PINGs, ${pongs.length} PONGs`, ...pings, ...pongs);
 }
 
-/** The limits that the protocol sets: how deep JSON may be nested, and how long a line may be, at first and after a valid message. */
-const DEEPEST = 16;
-const NEWCOMER_LINE_BYTES = 4_096;
-const LINE_BYTES = 65_536;
+/** The protocol's limits for the nesting of JSON, and for the length of a line before and after the sender's first valid message. */
+const MAX_DEPTH = 16;
+const MAX_FIRST_LINE_BYTES = 4_096;
+const MAX_LINE_BYTES = 65_536;
 
-/** Writes something to the link that contains PINGs. */
-type Writer = (link: PlayedLink, trial: Trial) => Promise<void> | void;
+/** Writes PINGs to a link in some unusual way. */
+type PingWriter = (link: FakeLink, trial: Trial) => Promise<void> | void;
+/** Raw input for the node, and how the transcript shows it. */
+type Input = readonly [bytes: string, label: string];
+/** Turns a valid PING into an invalid line. */
+type Corruption = (ping: Fields) => string | Buffer;
 
-/** Unknown types. Some are special in common languages: an empty text counts as false, and every object of JavaScript has a "constructor". */
+/** Valid PINGs in unusual forms, which the node must answer. */
+const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[] = [
+	["two-in-one", 2, (link) => writeLines(link, `${pingJson(link)}\n${pingJson(link)}\n`, "both in one packet")],
+	["half-line", 1, writeInPieces],
+	["carriage-return", 1, (link) => writeLines(link, `${pingJson(link)}\r\n`, "with \\r\\n at its end")],
+	["long-line", 2, writeLongestLines],
+	["nesting", 1, (link) => writeLines(link, `${pingJson(link, { deep: nestedArray(MAX_DEPTH - 1) })}\n`)],
+	["last-field", 1, (link) => writeLines(link, `${pingJson(link).replace('"PING"', '"PONG","msg_type":"PING"')}\n`)],
+	["unknown-fields", 1, (link) => writeLines(link, `${pingJson(link, { colour: "blue", size: [1, { two: 2 }] })}\n`)],
+];
+
+/** Some of these are traps in common languages: the empty string is falsy, and every JavaScript object has a "constructor". */
 const UNKNOWN_TYPES = ["HOLIDAY", "", "ping", "constructor", "__proto__"] as const;
 
-/** PINGs in unusual forms that are valid: the check, the number of PINGs, and the function that sends them. */
-const ACCEPTED: readonly (readonly [CheckId, pings: number, Writer])[] = [
-	["two-in-one", 2, (link) => writeLines(link, `${pingOn(link)}\n${pingOn(link)}\n`, "both in one packet")],
-	["half-line", 1, inPieces],
-	["carriage-return", 1, (link) => writeLines(link, `${pingOn(link)}\r\n`, "with \\r\\n at its end")],
-	["long-line", 2, longLines],
-	["nesting", 1, (link) => writeLines(link, `${pingOn(link, { deep: nested(DEEPEST - 1) })}\n`)],
-	["last-field", 1, (link) => writeLines(link, `${pingOn(link).replace('"PING"', '"PONG","msg_type":"PING"')}\n`)],
-	["unknown-fields", 1, (link) => writeLines(link, `${pingOn(link, { colour: "blue", size: [1, { two: 2 }] })}\n`)],
-];
-
-/** Lines that are not messages: what is sent, and how the transcript shows it. */
-const SURVIVED: readonly (readonly [CheckId, readonly (readonly [bytes: string, shown: string])[]])[] = [
-	["not-json", ["hello", "{", "}{", '{"msg_type":"PING",}', "\u0000"].map(asLine)],
-	["not-an-object", ["null", "[]", "17", '"PING"', "true"].map(asLine)],
-	["too-deep", [[`${"[".repeat(4_000)}\n`, "[ 4,000 times"]]],
-	["endless-line", [["x".repeat(LINE_BYTES + 4_096), `${LINE_BYTES + 4_096} bytes without an end`]]],
-];
-
 const FIELDS = ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"] as const;
-/** Fields with values that the protocol does not allow. */
-const WRONG: readonly (readonly [(typeof FIELDS)[number], unknown])[] = [
-	["msg_type", 7],
-	["msg_id", "41"],
-	["msg_id", -1],
-	["msg_id", 1.5],
-	["msg_forwarder", null],
-	["msg_originator", []],
-	["ttl", true],
-	["ttl", 65],
-	["data", 17],
+const INVALID_VALUES: readonly Fields[] = [
+	{ msg_type: 7 },
+	{ msg_id: "41" },
+	{ msg_id: -1 },
+	{ msg_id: 1.5 },
+	{ msg_forwarder: null },
+	{ msg_originator: [] },
+	{ ttl: true },
+	{ ttl: 65 },
+	{ data: 17 },
 ];
 
-/** Invalid variants of a valid PING. */
-const REFUSED: readonly (readonly [CheckId, readonly ((ping: object) => string | Uint8Array)[]])[] = [
-	["missing-field", FIELDS.map((field) => withValue(field, undefined))],
-	["wrong-field", WRONG.map(([field, value]) => withValue(field, value))],
+/** Invalid PINGs, which the node must not answer. */
+const INVALID_PINGS: readonly (readonly [CheckId, readonly Corruption[]])[] = [
+	["missing-field", FIELDS.map((field) => withFields({ [field]: undefined }))],
+	["wrong-field", INVALID_VALUES.map(withFields)],
 	["invalid-utf8", [(ping) => Buffer.from(`${JSON.stringify({ ...ping, name: "caf\u00ff" })}\n`, "latin1")]],
 ];
 
-/** Valid messages are answered however their bytes arrive, and invalid lines have no effect. A node that ended is started again for the next check. */
+/** Input that is not a message at all, which the node must survive. */
+const GARBAGE: readonly (readonly [CheckId, readonly Input[]])[] = [
+	["not-json", ["hello", "{", "}{", '{"msg_type":"PING",}', "\u0000"].map(asLine)],
+	["not-an-object", ["null", "[]", "17", '"PING"', "true"].map(asLine)],
+	["too-deep", [[`${"[".repeat(4_000)}\n`, "[ 4,000 times"]]],
+	["endless-line", [["x".repeat(MAX_LINE_BYTES + 4_096), `${MAX_LINE_BYTES + 4_096} bytes without a newline`]]],
+];
+
+/** Valid messages are answered however their bytes arrive, and invalid lines have no effect. */
 export async function framing(trial: Trial): Promise<void> {
+	/** Like trial.check(), but first restarts the node if an earlier check has crashed it. */
+	const check = async (id: CheckId, body: () => Promise<void>): Promise<void> => {
+		if (trial.process.ending !== null) await trial.start();
+		await trial.check(id, body);
+	};
 	await trial.start();
-	const bystander = await trial.play().dial(trial.id);
+	const bystander = await trial.connect();
 	bystander.send("PING");
-	if ((await trial.until(() => pongs(bystander)[0], PROMPT_MS)) === undefined) throw new Unreached("the node answers no PING (level 1)");
-	for (const [id, pings, write] of ACCEPTED) await check(trial, id, () => accepts(trial, pings, write));
-	await check(trial, "unknown-type", () => ignoresUnknownTypes(trial));
-	for (const [id, lines] of REFUSED) await check(trial, id, () => refusesEach(trial, lines));
-	for (const [id, lines] of SURVIVED) await check(trial, id, () => survives(trial, lines));
-	await check(trial, "others-unharmed", async () => {
-		if (trial.processes.length > 1) throw new Unreached("the node had to be started again");
-		demand(bystander.isOpen, "the link of a peer that did nothing wrong was closed", trial.conversation.entries.slice(-8));
-		const { entry } = bystander.send("PING");
-		const pong = (): Entry | undefined => ofType(bystander.received, "PONG", entry.at)[0];
-		await trial.eventually(pong, PROMPT_MS, "a peer that did nothing wrong is no longer answered", entry);
+	const firstPong = await trial.poll(() => bystander.messages("PONG")[0], RESPONSE_MS);
+	if (firstPong === undefined) throw new NotReached("the node does not answer PINGs (level 1)");
+	for (const [id, pingCount, write] of VALID_PINGS) await check(id, () => assertAnswers(trial, pingCount, write));
+	await check("unknown-type", async () => {
+		for (const type of UNKNOWN_TYPES) await assertAnswers(trial, 1, (link) => writeUnknownTypeThenPing(link, type));
+		await assertSurvives(trial, [asLine('{"msg_type":"","msg_forwarder":5}')]);
+	});
+	for (const [id, corruptions] of INVALID_PINGS) await check(id, () => assertIgnores(trial, corruptions));
+	for (const [id, inputs] of GARBAGE) await check(id, () => assertSurvives(trial, inputs));
+	await check("others-unharmed", async () => {
+		if (trial.processes.length > 1) throw new NotReached("the node had to be restarted");
+		assert(bystander.isOpen, "the link of a peer that did nothing wrong was closed", ...trial.conversation.entries.slice(-8));
+		const ping = bystander.send("PING");
+		await trial.eventually(() => bystander.messages("PONG", ping.at)[0], RESPONSE_MS, "a well-behaved peer gets no more answers", ping);
 	});
 }
 
-async function check(trial: Trial, id: CheckId, body: () => Promise<void>): Promise<void> {
-	if (trial.process.ending !== null) await trial.start();
-	await trial.check(id, body);
-}
-
-async function accepts(trial: Trial, pings: number, write: Writer): Promise<void> {
-	const link = await trial.play().dial(trial.id);
+async function assertAnswers(trial: Trial, pingCount: number, write: PingWriter): Promise<void> {
+	const link = await trial.connect();
 	await write(link, trial);
-	await trial.until(() => pongs(link).length >= pings, PROMPT_MS);
-	demand(pongs(link).length >= pings, `${pings} PING${pings > 1 ? "s" : ""}, ${pongs(link).length} PONGs`, linesOf(link, trial));
+	await trial.poll(() => link.messages("PONG").length >= pingCount, RESPONSE_MS);
+	const pongCount = link.messages("PONG").length;
+	assert(pongCount >= pingCount, `${pingCount} PING${pingCount > 1 ? "s" : ""}, ${pongCount} PONGs`, ...transcriptOf(link, trial));
 }
 
-/** Such a message has only the two fields that it needs. It is the first one on its link, and a PING follows it. */
-async function ignoresUnknownTypes(trial: Trial): Promise<void> {
-	for (const msg_type of UNKNOWN_TYPES)
-		await accepts(trial, 1, (link) => {
-			const { msg_forwarder } = link.message("PING");
-			writeLines(link, `${JSON.stringify({ msg_type, msg_forwarder })}\n${pingOn(link)}\n`);
-		});
-	await survives(trial, [asLine('{"msg_type":"","msg_forwarder":5}')]);
-}
-
-/** The node does not answer these lines, and still answers other peers. */
-async function refusesEach(trial: Trial, lines: readonly ((ping: object) => string | Uint8Array)[]): Promise<void> {
-	for (const line of lines) {
-		const link = await trial.play().dial(trial.id);
-		const bytes = line(link.message("PING"));
-		const shown = typeof bytes === "string" ? bytes.trimEnd() : Buffer.from(bytes).toString("latin1").trimEnd();
-		link.write(bytes, shown);
+async function assertIgnores(trial: Trial, corruptions: readonly Corruption[]): Promise<void> {
+	for (const corrupt of corruptions) {
+		const link = await trial.connect();
+		const bytes = corrupt(link.createMessage("PING"));
+		link.write(bytes, bytes.toString("latin1").trimEnd());
 		await trial.wait(QUIET_MS);
-		demand(pongs(link).length === 0, "it is answered", linesOf(link, trial));
-		await answersOthers(trial, link);
-		demand(pongs(link).length === 0, "it is answered", linesOf(link, trial));
+		await assertStillAnswers(trial, link);
+		assert(link.messages("PONG").length === 0, "the node answered it", ...transcriptOf(link, trial));
 	}
 }
 
-async function survives(trial: Trial, lines: readonly (readonly [string, string])[]): Promise<void> {
-	for (const [bytes, shown] of lines) {
-		const link = await trial.play().dial(trial.id);
-		link.write(bytes, shown);
+async function assertSurvives(trial: Trial, inputs: readonly Input[]): Promise<void> {
+	for (const [bytes, label] of inputs) {
+		const link = await trial.connect();
+		link.write(bytes, label);
 		await trial.wait(QUIET_MS / 3);
-		await answersOthers(trial, link);
+		await assertStillAnswers(trial, link);
 		link.close();
 	}
 }
 
-/** Fails if the node answers no other peer after what was sent on this link. */
-async function answersOthers(trial: Trial, link: PlayedLink): Promise<void> {
-	const peer = trial.play();
-	const other = await peer.dial(trial.id).catch(() => undefined);
-	other?.send("PING");
-	const pong = await trial.until(() => other !== undefined && pongs(other)[0], PROMPT_MS);
-	demand(pong !== undefined, "from then on the node answers no peer", linesOf(link, trial));
-	other?.close();
+/** Fails unless the node answers a new peer after the bad input that it received on `badLink`. */
+async function assertStillAnswers(trial: Trial, badLink: FakeLink): Promise<void> {
+	const link = await trial.connect().catch(() => undefined);
+	link?.send("PING");
+	const pong = await trial.poll(() => link?.messages("PONG")[0], RESPONSE_MS);
+	assert(pong !== undefined, "after this the node no longer answers any peer", ...transcriptOf(badLink, trial));
+	link?.close();
 }
 
-function pingOn(link: PlayedLink, fields?: Fields): string {
-	return JSON.stringify(link.message("PING", fields));
-}
-
-function pongs({ received }: PlayedLink): Entry[] {
-	return ofType(received, "PONG");
-}
-
-function linesOf({ number }: PlayedLink, { conversation }: Trial): Entry[] {
+function transcriptOf({ number }: FakeLink, { conversation }: Trial): Entry[] {
 	return conversation.entries.filter(({ link, what }) => link === number && what !== "dials");
 }
 
-function writeLines(link: PlayedLink, bytes: string, remark = ""): void {
+function pingJson(link: FakeLink, fields?: Fields): string {
+	return JSON.stringify(link.createMessage("PING", fields));
+}
+
+function writeLines(link: FakeLink, bytes: string, remark = ""): void {
 	link.write(bytes, bytes.trimEnd().split(/\r?\n/).join(" \\n ") + (remark === "" ? "" : `   (${remark})`));
 }
 
-async function inPieces(link: PlayedLink, trial: Trial): Promise<void> {
-	const line = Buffer.from(`${pingOn(link, { name: "caf\u00e9" })}\n`);
-	const withinCharacter = line.indexOf(0xc3) + 1;
-	const cuts = [0, 9, withinCharacter, line.length - 1, line.length];
-	for (const [index, cut] of cuts.slice(1).entries()) {
-		const piece = line.subarray(cuts[index], cut);
-		link.write(piece, `${piece.toString("latin1").trimEnd()}   (piece ${index + 1} of ${cuts.length - 1})`);
+/** The message of the unknown type has only the two fields that such a message needs. */
+function writeUnknownTypeThenPing(link: FakeLink, msg_type: string): void {
+	const { msg_forwarder } = link.createMessage("PING");
+	writeLines(link, `${JSON.stringify({ msg_type, msg_forwarder })}\n${pingJson(link)}\n`);
+}
+
+/** Cuts a PING inside a field name, between the two bytes of a UTF-8 character, and before the newline. */
+async function writeInPieces(link: FakeLink, trial: Trial): Promise<void> {
+	const line = Buffer.from(`${pingJson(link, { name: "caf\u00e9" })}\n`);
+	const cuts = [0, 9, line.indexOf(0xc3) + 1, line.length - 1, line.length];
+	for (let index = 1; index < cuts.length; index++) {
+		const piece = line.subarray(cuts[index - 1], cuts[index]);
+		link.write(piece, `${piece.toString("latin1").trimEnd()}   (piece ${index} of ${cuts.length - 1})`);
 		await trial.wait(QUIET_MS / 3);
 	}
 }
 
-async function longLines(link: PlayedLink, trial: Trial): Promise<void> {
-	for (const most of [NEWCOMER_LINE_BYTES, LINE_BYTES]) {
-		const short = pingOn(link, { padding: "" });
-		link.write(`${short.replace('""', `"${"x".repeat(most - short.length)}"`)}\n`, `${short}   (its padding makes it ${most} bytes)`);
+async function writeLongestLines(link: FakeLink, trial: Trial): Promise<void> {
+	for (const length of [MAX_FIRST_LINE_BYTES, MAX_LINE_BYTES]) {
+		const short = pingJson(link, { padding: "" });
+		link.write(`${short.replace('""', `"${"x".repeat(length - short.length)}"`)}\n`, `${short}   (padded to ${length} bytes)`);
 		await trial.wait(QUIET_MS);
 	}
 }
 
-function nested(depth: number): unknown {
-	return depth === 0 ? 1 : [nested(depth - 1)];
+function nestedArray(depth: number): unknown {
+	return depth === 0 ? 1 : [nestedArray(depth - 1)];
 }
 
-function asLine(text: string): [string, string] {
-	return [`${text}\n`, text.replace("\u0000", "a byte 0")];
+function asLine(text: string): Input {
+	return [`${text}\n`, text.replace("\u0000", "a zero byte")];
 }
 
-function withValue(field: string, value: unknown): (ping: object) => string {
-	return (ping) => `${JSON.stringify({ ...ping, [field]: value })}\n`;
+function withFields(fields: Fields): Corruption {
+	return (ping) => `${JSON.stringify({ ...ping, ...fields })}\n`;
 }

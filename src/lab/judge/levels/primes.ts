@@ -1,323 +1,334 @@
-// The trials of levels 4, 6 and 7, and catching up from level 5a: the node forwards each PRIME once, unchanged and not back, sends its largest prime to late joiners, finds primes itself,
-// and verifies those that others claim. checks.ts has the rule behind each id, trial.ts explains how a check passes and fails.
+// The judge's test scenarios about PRIME messages (levels 4, 6 and 7, and one check of level 5a): a user's node must forward them correctly, send its
+// largest prime to new peers, find primes itself, and verify those that others claim. The `data` of a PRIME is the exponent p of the prime 2^p - 1.
+// Each exported function is one scenario ("trial") with its own copy of the node. ../checks.ts states the rule behind each check id, and ../trial.ts
+// has the harness. The arguments after an assertion's reason are the messages that the user sees if it fails.
 import { attempt } from "../../../common/attempt.ts";
-import type { CheckId } from "../checks.ts";
-import { type Entry, ofType, primeOf } from "../conversation.ts";
-import type { Fields, PlayedPeer, Sent } from "../played-peer.ts";
 import { CATCH_UP_EVERY_MS, PRIME_TTL } from "../../../protocol/base/limits.ts";
 import type { PrimeMessage } from "../../../protocol/messages/kinds.ts";
-import { demand, JITTER_MS, LATE_MS, LEAST_PERIOD, MOST_PERIOD, PROMPT_MS, QUIET_MS, type Trial, Unreached } from "../trial.ts";
+import type { CheckId } from "../checks.ts";
+import { type Entry, primeOf } from "../conversation.ts";
+import type { FakePeer, Fields } from "../fake-peer.ts";
+import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, QUIET_MS, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
 
 /**
- * The ttl of PRIMEs that the judge sends. High enough that a forwarded copy cannot be confused with one for a late joiner, which has ttl 0. Not higher:
- * gimps-node caps the ttl of forwarded PRIMEs at 2, which would hide that a --respond function does not lower it.
+ * The ttl of the PRIMEs that the judge sends. With 1, a forwarded copy would have ttl 0, like the largest prime that a node sends to new peers. With more
+ * than 2, gimps-node would cap the ttl of the copy, and so hide the mistake of a --respond function that does not decrement it.
  */
 const TTL = 2;
-const LARGEST_ID = Number.MAX_SAFE_INTEGER;
 
-/** The node forwards PRIMEs that one peer sends and another has originated. The other two peers should receive them. */
+/** One peer passes on to the node a PRIME that a second peer has originated. The node must forward it to the two remaining peers only. */
 export async function gossiping(trial: Trial): Promise<void> {
 	await trial.start();
 	const [sender, receiver, secondReceiver, originator] = [await trial.join(), await trial.join(), await trial.join(), await trial.join()];
-	const first = { msg_originator: originator.id, msg_id: 41, data: 61, ttl: TTL, colour: "blue" };
-	const sent = sender.send("PRIME", first);
+	const fields = { msg_originator: originator.id, msg_id: 41, data: 61, ttl: TTL, colour: "blue" };
+	const sent = sender.link.send("PRIME", fields);
 	let copy: Entry | undefined;
 	await trial.check("forwards", async () => {
-		for (const peer of [receiver, secondReceiver]) copy = await copyTo(trial, peer, sent);
+		for (const peer of [receiver, secondReceiver]) copy = await waitForCopy(trial, peer, sent);
 	});
-	await trial.check("forward-ttl", () => demandFields(copy, { ttl: TTL - 1 }, sent));
-	await trial.check("forward-forwarder", () => demandFields(copy, { msg_forwarder: trial.id }, sent));
-	await trial.check("forward-id", () => demandFields(copy, { msg_id: first.msg_id }, sent));
-	await trial.check("forward-originator", () => demandFields(copy, { msg_originator: originator.id }, sent));
-	await trial.check("forward-fields", () => demandFields(copy, { colour: undefined }, sent));
-	await trial.settle(sender.links[0]!);
-	await trial.check("not-back", () => demandNone(copies(sender, sent), "it is sent back", sent));
-	await trial.check("not-to-originator", () => demandNone(copies(originator, sent), "it is sent to its originator", sent));
-	await trial.check("once", () => againFrom(trial, sender, receiver, sent, first));
-	await trial.check("once-from-others", () => againFrom(trial, secondReceiver, receiver, sent, first));
+	await trial.check("forward-ttl", () => assertFields(copy, { ttl: TTL - 1 }, sent));
+	await trial.check("forward-forwarder", () => assertFields(copy, { msg_forwarder: trial.id }, sent));
+	await trial.check("forward-id", () => assertFields(copy, { msg_id: fields.msg_id }, sent));
+	await trial.check("forward-originator", () => assertFields(copy, { msg_originator: originator.id }, sent));
+	await trial.check("forward-fields", () => assertFields(copy, { colour: undefined }, sent));
+	await trial.sync(sender.link);
+	await trial.check("not-back", () => assertNoCopy(sender, sent, "it is sent back"));
+	await trial.check("not-to-originator", () => assertNoCopy(originator, sent, "it is sent to its originator"));
+	const assertDuplicateDropped = async (from: FakePeer): Promise<void> => {
+		const earlierCopies = copiesOf(sent, receiver);
+		if (earlierCopies.length === 0) throw new NotReached("it was not forwarded the first time");
+		const duplicate = from.link.send("PRIME", fields);
+		await trial.sync(from.link);
+		const newCopy = copiesOf(sent, receiver)[earlierCopies.length];
+		assert(newCopy === undefined, "it is forwarded again", sent, earlierCopies[0], duplicate, newCopy);
+	};
+	await trial.check("once", () => assertDuplicateDropped(sender));
+	await trial.check("once-from-others", () => assertDuplicateDropped(secondReceiver));
 	await trial.check("ping-once", async () => {
-		const ping = { msg_id: receiver.nextId++ };
-		const one = receiver.send("PING", ping);
-		await trial.settle(receiver.links[0]!);
-		const before = ofType(receiver.received, "PONG").length;
-		const two = receiver.send("PING", ping);
-		await trial.settle(receiver.links[0]!);
-		const again = ofType(receiver.received, "PONG").slice(before);
-		// settle() sends a PING itself, which is answered once.
-		demand(again.length <= 1, "both are answered", [one.entry, two.entry, again[0]]);
+		const { link } = receiver;
+		const msg_id = receiver.nextMessageId++;
+		const ping = link.send("PING", { msg_id });
+		await trial.sync(link);
+		const earlierPongs = link.messages("PONG").length;
+		const duplicate = link.send("PING", { msg_id });
+		await trial.sync(link);
+		const pongs = link.messages("PONG").slice(earlierPongs);
+		// One PONG is expected, because sync() sends a PING of its own.
+		assert(pongs.length <= 1, "both are answered", ping, duplicate, pongs[0]);
 	});
-	const msg_originator_addr = `127.0.0.1:${trial.higher()}`;
-	// Several peers send them, since a node may limit how many unverified claims it accepts from one peer.
-	const cases: readonly (readonly [CheckId, by: PlayedPeer, sends: Fields, expects: Fields | "nothing"])[] = [
-		["same-id", sender, { data: 89, msg_id: first.msg_id }, {}],
-		["own-back", sender, { data: 107, msg_originator: trial.id, msg_id: 999_999_999 }, "nothing"],
-		["forward-large-id", sender, { data: 127, msg_originator: trial.higher(), msg_id: LARGEST_ID }, { msg_id: LARGEST_ID }],
+	const msg_originator_addr = `127.0.0.1:${trial.newId()}`;
+	const maxId = Number.MAX_SAFE_INTEGER;
+	// These PRIMEs come from several peers, since a node may limit how many unverified claims it accepts from each.
+	const cases: readonly (readonly [CheckId, from: FakePeer, prime: Fields, expectedCopy: Fields | "none"])[] = [
+		["same-id", sender, { data: 89, msg_id: fields.msg_id }, {}],
+		["own-back", sender, { data: 107, msg_originator: trial.id, msg_id: 999_999_999 }, "none"],
+		["forward-large-id", sender, { data: 127, msg_originator: trial.newId(), msg_id: maxId }, { msg_id: maxId }],
 		["forward-address", secondReceiver, { data: 521, msg_originator_addr }, { msg_originator_addr }],
 		["ttl-one", secondReceiver, { data: 607, ttl: 1 }, { ttl: 0 }],
 		["forward-smaller", originator, { data: 17 }, {}],
-		["ttl-zero", sender, { data: 19, ttl: 0 }, "nothing"],
+		["ttl-zero", sender, { data: 19, ttl: 0 }, "none"],
 	];
-	for (const [id, by, sends, expects] of cases)
+	for (const [id, from, prime, expectedCopy] of cases)
 		await trial.check(id, async () => {
-			const prime = by.send("PRIME", { ttl: TTL, ...sends });
-			if (expects !== "nothing") return demandFields(await copyTo(trial, receiver, prime), expects, prime);
-			await trial.settle(by.links[0]!);
-			demandNone(copies(receiver, prime), "it is forwarded", prime);
+			const entry = from.link.send("PRIME", { ttl: TTL, ...prime });
+			if (expectedCopy !== "none") return assertFields(await waitForCopy(trial, receiver, entry), expectedCopy, entry);
+			await trial.sync(from.link);
+			assertNoCopy(receiver, entry, "it is forwarded");
 		});
 }
 
-/** Returns the copies of a PRIME that the node forwarded to a peer. Recognises them by their exponent, since every other field may be wrong. */
-function copies(peer: PlayedPeer, { message, entry }: Sent): Entry[] {
-	return peer.received.filter((line) => {
-		// An invalid message counts as well, such as a copy with a ttl below 0.
-		const prime = fieldsOf(line);
-		if (prime["msg_type"] !== "PRIME" || prime["data"] !== message["data"] || line.at < entry.at) return false;
-		// A PRIME with ttl 0 may be the regular transmission of the largest prime, which is not a forwarded copy.
-		return !isFind(prime) && (prime["ttl"] !== 0 || Number(message["ttl"]) <= 1);
+/** Returns the copies of a PRIME that the node has forwarded to a peer. They are recognised by their exponent, since any other field may be wrong. */
+function copiesOf(sent: Entry, peer: FakePeer): Entry[] {
+	const original = fieldsOf(sent);
+	return peer.received.filter((entry) => {
+		const copy = fieldsOf(entry);
+		if (copy["msg_type"] !== "PRIME" || copy["data"] !== original["data"] || entry.at < sent.at) return false;
+		// A node also sends its largest prime with ttl 0 from time to time, so ttl 0 counts as a copy only if the original had at most ttl 1.
+		return !isOwnFind(copy) && (copy["ttl"] !== 0 || Number(original["ttl"]) <= 1);
 	});
 }
 
-/** Whether the sender announces that it has found this prime itself. */
-function isFind(prime: Fields | PrimeMessage): boolean {
+/** Parses a line without validating it, so that even an invalid copy, for example one with a negative ttl, can be examined. */
+function fieldsOf(entry: Entry): Fields {
+	return attempt(() => ({ ...JSON.parse(entry.text) }), {});
+}
+
+/** Whether the sender of this PRIME announces a prime that it has just found itself. */
+function isOwnFind(prime: Fields | PrimeMessage): boolean {
 	return prime["msg_originator"] === prime["msg_forwarder"] && prime["ttl"] === PRIME_TTL;
 }
 
-function copyTo(trial: Trial, peer: PlayedPeer, sent: Sent): Promise<Entry> {
-	return trial.eventually(() => copies(peer, sent)[0], PROMPT_MS, `peer ${peer.id} did not receive it`, sent.entry);
+function waitForCopy(trial: Trial, peer: FakePeer, sent: Entry): Promise<Entry> {
+	return trial.eventually(() => copiesOf(sent, peer)[0], RESPONSE_MS, `peer ${peer.id} did not receive it`, sent);
 }
 
-async function againFrom(trial: Trial, from: PlayedPeer, to: PlayedPeer, sent: Sent, fields: Fields): Promise<void> {
-	const before = copies(to, sent);
-	if (before.length === 0) throw new Unreached("it was not forwarded the first time");
-	const again = from.send("PRIME", fields);
-	await trial.settle(from.links[0]!);
-	const after = copies(to, sent).slice(before.length);
-	demand(after.length === 0, "it is forwarded again", [sent.entry, before[0], again.entry, after[0]]);
+function assertNoCopy(peer: FakePeer, sent: Entry, reason: string): void {
+	const [copy] = copiesOf(sent, peer);
+	assert(copy === undefined, reason, sent, copy);
 }
 
-function demandNone(entries: readonly Entry[], reason: string, sent: Sent): void {
-	demand(entries.length === 0, reason, [sent.entry, entries[0]]);
+/** Fails if a field of the copy has another value than expected. An expected value of undefined means that the field must be absent. */
+function assertFields(copy: Entry | undefined, expected: Fields, sent: Entry): void {
+	if (copy === undefined) throw new NotReached("it was not forwarded");
+	for (const [name, value] of Object.entries(expected)) {
+		const actual = fieldsOf(copy)[name];
+		assert(actual === value, `${name} should be ${JSON.stringify(value) ?? "left out"}, and is ${JSON.stringify(actual)}`, sent, copy);
+	}
 }
 
-/** Fails if a field of the copy differs. undefined: the field must be missing. */
-function demandFields(copy: Entry | undefined, expected: Fields, sent: Sent): void {
-	if (copy === undefined) throw new Unreached("it was not forwarded");
-	const actual = fieldsOf(copy);
-	for (const [name, value] of Object.entries(expected))
-		demand(actual[name] === value, `${name} should be ${JSON.stringify(value) ?? "left out"}, and is ${JSON.stringify(actual[name])}`, [
-			sent.entry,
-			copy,
-		]);
+/** Returns the first PRIME that the node has sent to this peer and that satisfies the predicate. */
+function findPrime(peer: FakePeer, predicate: (prime: PrimeMessage) => boolean): Entry | undefined {
+	return peer.received.find((entry) => primeOf(entry) !== null && predicate(primeOf(entry)!));
 }
 
-function fieldsOf(entry: Entry): Fields {
-	const value: unknown = attempt(() => JSON.parse(entry.text), null);
-	return typeof value === "object" && value !== null ? (value as Fields) : {};
+/** How long waitForNewPeerToReceive() waits before the next peer joins. */
+const JOIN_INTERVAL_MS = 500;
+
+/** The judge learns a node's largest prime from what the node sends to new peers. This lets one peer after another join, until one receives a match. */
+function waitForNewPeerToReceive(trial: Trial, predicate: (prime: PrimeMessage) => boolean, withinMs: number): Promise<Entry | undefined> {
+	const newPeers: FakePeer[] = [];
+	return trial.poll(async () => {
+		newPeers.push(await trial.join());
+		return trial.poll(() => newPeers.flatMap((peer) => findPrime(peer, predicate) ?? [])[0], JOIN_INTERVAL_MS);
+	}, withinMs);
 }
 
-/** The later ones are used only if the node finds a larger prime than the earlier ones itself. */
-const EXPONENTS = [1_279, 2_281, 4_253] as const;
-const ORIGINAL_ID = 77;
-/** Time for the node's own test of the claim. */
-const CHECKED_MS = 16_000;
+/** The judge announces the first of these primes. It moves on to the next only if the node's own search has already found a larger one. */
+const LARGEST_PRIME_EXPONENTS = [1_279, 2_281, 4_253] as const;
+/** How long the node may take to verify one of them. */
+const VERIFY_LARGEST_MS = 16_000;
 
-/** Late joiners receive the largest prime and its originator. */
+/** The initial sync: a new peer receives the node's largest prime, with the original finder as its originator. */
 export async function handingOver(trial: Trial): Promise<void> {
 	await trial.start();
 	const sender = await trial.join();
-	const originator = trial.higher();
-	let sent: Sent | undefined;
-	let synced: Entry | undefined;
-	for (const data of EXPONENTS) {
-		sent = sender.send("PRIME", { data, ttl: TTL, msg_originator: originator, msg_id: ORIGINAL_ID + data });
-		// The node must have read the PRIME before another peer joins, or it would forward a copy to that peer.
-		await trial.settle(sender.links[0]!);
-		synced = await trial.newcomerReceives((prime) => prime.data >= data && !isFind(prime), CHECKED_MS);
-		if (synced === undefined || primeOf(synced)?.data === data) break;
+	const originator = trial.newId();
+	let sent!: Entry;
+	let received: Entry | undefined;
+	for (const data of LARGEST_PRIME_EXPONENTS) {
+		sent = sender.link.send("PRIME", { data, ttl: TTL, msg_originator: originator, msg_id: 77 + data });
+		// The node must have read the PRIME before another peer joins, or it would forward an ordinary copy to that peer.
+		await trial.sync(sender.link);
+		received = await waitForNewPeerToReceive(trial, (prime) => prime.data >= data && !isOwnFind(prime), VERIFY_LARGEST_MS);
+		if (received === undefined || primeOf(received)?.data === data) break;
 	}
-	const { message, entry } = sent!;
-	const { data, msg_id } = message;
-	await trial.check("hands-over", () =>
-		demand(synced !== undefined, "new peers do not receive it", [entry, ...trial.peers.slice(-1).flatMap((peer) => trial.entriesOf(peer))]),
-	);
-	const syncedPrime = (): PrimeMessage => {
-		const prime = synced === undefined ? null : primeOf(synced);
-		if (prime === null) throw new Unreached("new peers received no prime");
-		if (prime.data !== data) throw new Unreached("the node found a larger one itself");
+	const original = JSON.parse(sent.text) as PrimeMessage;
+	await trial.check("hands-over", () => assert(received !== undefined, "new peers do not receive it", sent, trial.peers.at(-1)));
+	/** The precondition of the remaining checks. */
+	const requireReceivedPrime = (): PrimeMessage => {
+		const prime = received === undefined ? null : primeOf(received);
+		if (prime === null) throw new NotReached("new peers received no prime");
+		if (prime.data !== original.data) throw new NotReached("the node found a larger one itself");
 		return prime;
 	};
 	await trial.check("hand-over-original", () => {
-		const prime = syncedPrime();
-		demand(prime.ttl === 0, `ttl is ${prime.ttl}`, [entry, synced]);
-		demand(prime.msg_forwarder === trial.id, `msg_forwarder is ${prime.msg_forwarder}`, [entry, synced]);
-		demand(prime.msg_originator !== originator || prime.msg_id === msg_id, `msg_id is ${prime.msg_id}`, [entry, synced]);
+		const { ttl, msg_forwarder, msg_originator, msg_id } = requireReceivedPrime();
+		assert(ttl === 0, `ttl is ${ttl}`, sent, received);
+		assert(msg_forwarder === trial.id, `msg_forwarder is ${msg_forwarder}`, sent, received);
+		// A wrong originator fails the next check instead.
+		assert(msg_originator !== originator || msg_id === original.msg_id, `msg_id is ${msg_id}`, sent, received);
 	});
 	await trial.check("credit", () => {
-		const { msg_originator } = syncedPrime();
-		demand(msg_originator === originator, `${msg_originator} is credited, and ${originator} found it`, [entry, synced]);
+		const { msg_originator } = requireReceivedPrime();
+		assert(msg_originator === originator, `${msg_originator} is credited, and ${originator} found it`, sent, received);
 	});
 	await trial.check("hand-over-originator", async () => {
-		syncedPrime();
-		const returned = await trial.join(originator);
-		const own = (): Entry | undefined => returned.received.find((line) => Number(primeOf(line)?.data) >= Number(data));
-		await trial.eventually(own, PROMPT_MS, "it does not receive its own prime", entry, returned);
+		requireReceivedPrime();
+		const peer = await trial.join(originator);
+		await trial.eventually(() => findPrime(peer, ({ data }) => data >= original.data), RESPONSE_MS, "it does not receive it", sent, peer);
 	});
 	await trial.check("hand-over-known", async () => {
-		syncedPrime();
-		const informed = trial.play();
-		const link = await informed.dial(trial.id);
-		// With ttl 0, since otherwise a node that forwards copies to their sender would fail this check as well.
-		link.send("PRIME", { ...message, msg_forwarder: informed.id, ttl: 0 });
-		await trial.settle(link);
-		const copy = informed.received.find((line) => primeOf(line)?.data === data);
-		demand(copy === undefined, "it receives the prime that it has just sent", trial.entriesOf(informed).slice(0, 4));
+		requireReceivedPrime();
+		const peer = trial.createPeer();
+		const link = await peer.dial(trial.id);
+		// The ttl is 0, or a node that wrongly forwards copies to their sender would fail this check as well.
+		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
+		await trial.sync(link);
+		const copy = findPrime(peer, ({ data }) => data === original.data);
+		assert(copy === undefined, "the peer receives the prime that it has just sent", ...peer.entries.slice(0, 4));
 	});
 }
 
-/** Every CATCH_UP_EVERY_MS a node sends its largest prime to one peer that has not sent it. */
+/** Anti-entropy: at regular intervals a node sends its largest prime to one peer from which it has not received that prime. */
 export async function catchingUp(trial: Trial): Promise<void> {
 	await trial.start();
 	const [sender, other] = [await trial.join(), await trial.join()];
-	const { entry } = sender.send("PRIME", { data: 1_279, ttl: 0 });
-	// If the node finds a larger prime itself, either peer may be the one that receives it.
-	const sentAgain = (): Entry | undefined =>
-		[...other.received, ...sender.received].find((line) => Number(primeOf(line)?.data) >= 1_279 && primeOf(line)?.ttl === 0);
+	const sent = sender.link.send("PRIME", { data: 1_279, ttl: 0 });
+	// If the node finds a larger prime itself, it may send that one to either peer.
+	const isResent = (): boolean => [other, sender].some((peer) => findPrime(peer, ({ data, ttl }) => data >= 1_279 && ttl === 0));
 	const reason = `peer ${other.id} received no prime within ${CATCH_UP_EVERY_MS / 1_000} s`;
-	await trial.expect("catch-up", sentAgain, CATCH_UP_EVERY_MS + JITTER_MS + LATE_MS, reason, entry);
+	await trial.checkEventually("catch-up", isResent, CATCH_UP_EVERY_MS + JITTER_MS + SLACK_MS, reason, sent);
 }
 
-/** The first Mersenne exponents; a trial is too short for more. The list in search/exponents.ts is not used, since the judge tests this program as well. */
+/** The first Mersenne exponents. The judge has its own list, independent of search/exponents.ts, because it also tests gimps-node. */
 const MERSENNE_EXPONENTS: readonly number[] = [
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941, 11_213, 19_937,
 ];
-/** A prime that a peer announces, and the next one above it, which every node finds within seconds. */
-const ANNOUNCED = 127;
-const ABOVE = 521;
-/** Time for one search, in a slow language. */
+/** How long one search may take, even in a slow language. */
 const SEARCH_MS = 8_000;
 
 /** The node finds one prime after another, and continues above those that others have found. */
 export async function finding(trial: Trial): Promise<void> {
-	const { "generate-every": generateEveryMs } = trial.periods;
-	const findMs = generateEveryMs * MOST_PERIOD + SEARCH_MS;
+	const searchEveryMs = trial.periods["generate-every"];
+	const findWithinMs = searchEveryMs * PERIOD_FACTOR.max + SEARCH_MS;
 	await trial.start();
-	const [one, other] = [await trial.join(), await trial.join()];
-	// A prime that the node found while the peers still joined was told to some of them only.
-	const early = findsOf(trial, one).length;
-	const finds = (): Entry[] => findsOf(trial, one).slice(early);
+	const [peer, other] = [await trial.join(), await trial.join()];
+	// Primes that the node found while the peers were still joining are skipped, because only one peer may have received them.
+	const earlyFinds = findsSentTo(trial, peer).length;
+	const finds = (): Entry[] => findsSentTo(trial, peer).slice(earlyFinds);
 	await trial.check("finds-first", async () => {
-		const found = await trial.eventually(() => finds()[0], JITTER_MS + findMs, "it announced no prime");
+		const found = await trial.eventually(() => finds()[0], JITTER_MS + findWithinMs, "it announced no prime");
 		const exponent = primeOf(found)!.data;
-		demand(MERSENNE_EXPONENTS.includes(exponent), `2^${exponent} - 1 is not prime`, [found]);
-		demand(exponent <= 7, `the first find is 2^${exponent} - 1`, [found]);
+		assert(MERSENNE_EXPONENTS.includes(exponent), `2^${exponent} - 1 is not prime`, found);
+		// The exponents 3 and 5 may have been found before the peers joined.
+		assert(exponent <= 7, `the first find is 2^${exponent} - 1`, found);
 	});
 	const [first] = finds();
-	if (first === undefined) throw new Unreached("it announced no prime");
-	const find = primeOf(first)!;
+	if (first === undefined) throw new NotReached("it announced no prime");
+	const { ttl, msg_forwarder, msg_id, data: firstExponent } = primeOf(first)!;
 	await trial.check("find-fields", () => {
-		demand(find.ttl === PRIME_TTL, `ttl is ${find.ttl}`, [first]);
-		demand(find.msg_forwarder === trial.id, `msg_forwarder is ${find.msg_forwarder}`, [first]);
+		assert(ttl === PRIME_TTL, `ttl is ${ttl}`, first);
+		assert(msg_forwarder === trial.id, `msg_forwarder is ${msg_forwarder}`, first);
 	});
-	const there = (): Entry | undefined => findsOf(trial, other).find((line) => primeOf(line)?.msg_id === find.msg_id);
-	await trial.expect("find-to-all", there, PROMPT_MS, `peer ${one.id} received it, and peer ${other.id} did not`, first);
+	const otherHasIt = (): boolean => findsSentTo(trial, other).some((entry) => primeOf(entry)?.msg_id === msg_id);
+	await trial.checkEventually("find-to-all", otherHasIt, RESPONSE_MS, `peer ${peer.id} received it, and peer ${other.id} did not`, first);
 	await trial.check("finds-next", async () => {
-		const second = await trial.eventually(() => finds()[1], findMs, `it announced no other prime within ${findMs / 1_000} s`, first);
-		const next = MERSENNE_EXPONENTS.find((exponent) => exponent > find.data);
-		const after = primeOf(second)!.data;
-		demand(after === next, `after ${find.data} comes ${next}, not ${after}`, [first, second]);
-		const gap = second.at - first.at;
-		demand(gap > generateEveryMs * LEAST_PERIOD - LATE_MS, `it came after ${(gap / 1_000).toFixed(1)} s`, [first, second]);
+		const second = await trial.eventually(() => finds()[1], findWithinMs, `no other prime followed in ${findWithinMs / 1_000} s`, first);
+		const expected = MERSENNE_EXPONENTS.find((exponent) => exponent > firstExponent);
+		const actual = primeOf(second)!.data;
+		assert(actual === expected, `after ${firstExponent} comes ${expected}, not ${actual}`, first, second);
+		const gapMs = second.at - first.at;
+		assert(gapMs > searchEveryMs * PERIOD_FACTOR.min - SLACK_MS, `it came after only ${(gapMs / 1_000).toFixed(1)} s`, first, second);
 	});
 	await trial.check("finds-above", async () => {
-		const { entry } = other.send("PRIME", { data: ANNOUNCED, ttl: 0 });
-		const found = (): Entry | undefined => finds().find((line) => primeOf(line)!.data > ANNOUNCED);
-		const above = await trial.eventually(found, 2 * findMs, `it announced no prime above ${ANNOUNCED}`, entry);
-		demand(primeOf(above)!.data === ABOVE, `the next one above ${ANNOUNCED} is ${ABOVE}`, [entry, above]);
+		const sent = other.link.send("PRIME", { data: 127, ttl: 0 });
+		const findLarger = (): Entry | undefined => finds().find((entry) => primeOf(entry)!.data > 127);
+		const larger = await trial.eventually(findLarger, 2 * findWithinMs, "it announced no prime above 127", sent);
+		assert(primeOf(larger)!.data === 521, "the next one above 127 is 521", sent, larger);
 	});
 }
 
-/** Returns the primes that the node found. PRIMEs for the exponent 2 do not count, since some nodes introduce themselves with them. */
-function findsOf(trial: Trial, peer: PlayedPeer): Entry[] {
-	const own = peer.received.filter((line) => primeOf(line)?.msg_originator === trial.id && primeOf(line)?.data !== 2);
-	const ids = own.map((line) => primeOf(line)?.msg_id);
-	return own.filter((line, index) => ids.indexOf(primeOf(line)?.msg_id) === index && primeOf(line)!.ttl > 0);
+/** Returns the node's announcements of its own finds, each once. PRIMEs for the exponent 2 do not count: some nodes introduce themselves with them. */
+function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
+	const own = peer.received.filter((entry) => primeOf(entry)?.msg_originator === trial.id && primeOf(entry)?.data !== 2);
+	const ids = own.map((entry) => primeOf(entry)!.msg_id);
+	return own.filter((entry, index) => ids.indexOf(ids[index]!) === index && primeOf(entry)!.ttl > 0);
 }
 
-/** 2^23 - 1 has the factor 47, and 15 is not prime. */
-const REFUTED_BY_QUICK_CHECK = [23, 15] as const;
-/** The least factor of 2^8191 - 1 is 338193759479: only a test refutes it. */
-const REFUTED_BY_A_TEST = 8_191;
-/** 2^67 - 1 = 193707721 * 761838257287, as Cole showed in 1903. */
-const FALSE_EXPONENT = 67;
+/** Trial division refutes these claims: 2^23 - 1 has the factor 47, and 15 is not prime. */
+const OBVIOUSLY_FALSE_EXPONENTS = [23, 15] as const;
+/** Only a full test refutes these: the smallest factor of 2^67 - 1 is 193707721, and that of 2^8191 - 1 is 338193759479. */
+const SMALL_FALSE_EXPONENT = 67;
+const LARGE_FALSE_EXPONENT = 8_191;
 const TRUE_EXPONENT = 61;
-/** Time for tests of exponents below ten thousand, in any language. */
+/** How long a node may take to test exponents below 10,000, in any language. */
 const TEST_MS = 10_000;
-/** Primes that two nodes claim to have found, and whether the claim of the lower id arrives first. */
-const SHARED_FINDS = [
+/** Primes that two nodes both claim to have found, and whether the claim of the lower id arrives first. */
+const CONTESTED_FINDS = [
 	{ data: 1_279, isLowerFirst: false },
 	{ data: 2_203, isLowerFirst: true },
 ] as const;
 
-/** The node verifies a claim before the claimed prime becomes its largest and before it searches above it. */
+/** The node verifies a claimed prime before it accepts it as its largest, and before it searches above it. */
 export async function verifying(trial: Trial): Promise<void> {
 	await trial.start();
 	const [liar, witness] = [await trial.join(), await trial.join()];
 	await trial.check("false-dropped", async () => {
-		for (const data of REFUTED_BY_QUICK_CHECK) {
-			const { entry } = liar.send("PRIME", { data, ttl: 3 });
-			await trial.settle(liar.links[0]!);
-			const copy = witness.received.find((line) => primeOf(line)?.data === data);
-			demand(copy === undefined, "it is forwarded", [entry, copy]);
+		for (const data of OBVIOUSLY_FALSE_EXPONENTS) {
+			const claim = liar.link.send("PRIME", { data, ttl: 3 });
+			await trial.sync(liar.link);
+			const copy = findPrime(witness, (prime) => prime.data === data);
+			assert(copy === undefined, "it is forwarded", claim, copy);
 		}
 	});
-	const unrefuted = liar.send("PRIME", { data: REFUTED_BY_A_TEST, ttl: 3, msg_originator: trial.higher() }).entry;
+	const largeClaim = liar.link.send("PRIME", { data: LARGE_FALSE_EXPONENT, ttl: 3, msg_originator: trial.newId() });
 	await trial.check("unmoved", async () => {
-		const before = findsOf(trial, witness).length;
-		const findMs = JITTER_MS + 2 * trial.periods["generate-every"] * MOST_PERIOD + TEST_MS;
-		const find = await trial.eventually(() => findsOf(trial, witness)[before], findMs, "it announced no other prime", unrefuted);
-		demand(primeOf(find)!.data < REFUTED_BY_A_TEST, "the search continued above it", [unrefuted, find]);
+		const earlierFinds = findsSentTo(trial, witness).length;
+		const withinMs = JITTER_MS + 2 * trial.periods["generate-every"] * PERIOD_FACTOR.max + TEST_MS;
+		const find = await trial.eventually(() => findsSentTo(trial, witness)[earlierFinds], withinMs, "it found no other prime", largeClaim);
+		assert(primeOf(find)!.data < LARGE_FALSE_EXPONENT, "the search continued above it", largeClaim, find);
 	});
-	const claim = liar.send("PRIME", { data: TRUE_EXPONENT, ttl: 0 }).entry;
+	const trueClaim = liar.link.send("PRIME", { data: TRUE_EXPONENT, ttl: 0 });
 	await trial.check("true-claim", async () => {
-		const received = await trial.newcomerReceives(({ data }) => data >= TRUE_EXPONENT, TEST_MS);
-		demand(received !== undefined, "new peers do not receive it", [claim]);
+		const received = await waitForNewPeerToReceive(trial, ({ data }) => data >= TRUE_EXPONENT, TEST_MS);
+		assert(received !== undefined, "new peers do not receive it", trueClaim);
 	});
-	const falseClaim = liar.send("PRIME", { data: FALSE_EXPONENT, ttl: 0, msg_originator: trial.higher() }).entry;
+	const smallClaim = liar.link.send("PRIME", { data: SMALL_FALSE_EXPONENT, ttl: 0, msg_originator: trial.newId() });
 	await trial.check("false-claim", async () => {
-		const received = await trial.newcomerReceives(({ data }) => data === FALSE_EXPONENT || data === REFUTED_BY_A_TEST, PROMPT_MS);
-		demand(received === undefined, "new peers receive it as the largest prime", [falseClaim, received]);
+		const isFalse = ({ data }: PrimeMessage): boolean => data === SMALL_FALSE_EXPONENT || data === LARGE_FALSE_EXPONENT;
+		const received = await waitForNewPeerToReceive(trial, isFalse, RESPONSE_MS);
+		assert(received === undefined, "new peers receive it as the largest prime", smallClaim, received);
 	});
 	await trial.check("lowest-credited", async () => {
-		for (const { data, isLowerFirst } of SHARED_FINDS) {
-			const [low, high] = [trial.higher(), trial.higher()];
-			const finders = isLowerFirst ? [low, high] : [high, low];
-			const sent = finders.map((msg_originator) => witness.send("PRIME", { data, ttl: 0, msg_originator }).entry);
-			const received = await trial.newcomerReceives((prime) => prime.data > data || prime.msg_originator === low, TEST_MS);
-			const wrong = trial.conversation.entries.find((line) => line.by === "node" && primeOf(line)?.msg_originator === high);
-			// A larger prime of the node's own may hide the correction. That is excused only shortly after it credited the wrong id.
-			const hadTimeToCorrect =
-				received !== undefined && wrong !== undefined && primeOf(received)!.data > data && received.at - wrong.at > PROMPT_MS;
-			demand(received !== undefined && !hadTimeToCorrect, "the higher id is credited", [...sent, wrong]);
+		for (const { data, isLowerFirst } of CONTESTED_FINDS) {
+			const [lowId, highId] = [trial.newId(), trial.newId()];
+			const finders = isLowerFirst ? [lowId, highId] : [highId, lowId];
+			const claims = finders.map((msg_originator) => witness.link.send("PRIME", { data, ttl: 0, msg_originator }));
+			const received = await waitForNewPeerToReceive(trial, (prime) => prime.data > data || prime.msg_originator === lowId, TEST_MS);
+			const wrong = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
+			assert(received !== undefined, "the higher id is credited", ...claims, wrong);
+			// If the node found a larger prime itself, the credit is no longer visible. It still fails if it had credited the higher id for long enough.
+			const hadTimeToCorrect = wrong !== undefined && received.at - wrong.at > RESPONSE_MS;
+			assert(primeOf(received)!.data <= data || !hadTimeToCorrect, "the higher id is credited", ...claims, wrong);
 		}
 	});
 }
 
-/** The largest Mersenne prime known, 2^136279841 - 1: the quick check does not refute it, and a test takes days at best. */
-const UNTESTABLE = 136_279_841;
-/** A node that tests the claim with plain big integers is blocked by then, since each of the first squarings takes three times as long as the one before. */
-const STUCK_MS = 10_000;
+/** The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full test takes days at best. */
+const HUGE_EXPONENT = 136_279_841;
+/** A node that tests it with plain big integers is blocked within this time, since each of the first squarings takes three times as long as the last. */
+const BLOCKED_WITHIN_MS = 10_000;
 
 /** The node receives a claim that it cannot test in a reasonable time. */
-export async function continuing(trial: Trial): Promise<void> {
+export async function stayingResponsive(trial: Trial): Promise<void> {
 	await trial.start();
-	const [sender, witness] = [await trial.join(), await trial.join()];
+	const [{ link }, witness] = [await trial.join(), await trial.join()];
 	await trial.check("long-claim", async () => {
-		const { entry } = sender.send("PRIME", { data: UNTESTABLE, ttl: 3 });
-		const copy = (): Entry | undefined => witness.received.find((line) => primeOf(line)?.data === UNTESTABLE);
-		await trial.eventually(copy, PROMPT_MS, "it is not forwarded", entry);
-		while (trial.left(entry.at + STUCK_MS) > 0) {
-			const ping = sender.send("PING").entry;
-			await trial.eventually(() => ofType(sender.received, "PONG", ping.at)[0], PROMPT_MS, "from then on it answers no PING", entry, ping);
+		const claim = link.send("PRIME", { data: HUGE_EXPONENT, ttl: 3 });
+		await trial.eventually(() => findPrime(witness, ({ data }) => data === HUGE_EXPONENT), RESPONSE_MS, "it is not forwarded", claim);
+		while (trial.msUntil(claim.at + BLOCKED_WITHIN_MS) > 0) {
+			const ping = link.send("PING");
+			await trial.eventually(() => link.messages("PONG", ping.at)[0], RESPONSE_MS, "the node stops answering PINGs", claim, ping);
 			await trial.wait(QUIET_MS);
 		}
 	});
