@@ -1,6 +1,7 @@
-// The Python code that surrounds the user's function. It defines the names of the original exercise's node.py
-// (https://github.com/Haseeb-Qureshi/p2p_assignment), so that a solution written for it runs unchanged. Each simulated node has its own set of them.
-// After each message, _answer() returns as JSON what the function changed and sent.
+// The Python code that runs around a user's respond function (see python-respond.ts). It provides the globals of the original exercise's node.py
+// (https://github.com/Haseeb-Qureshi/p2p_assignment), such as STATE and send_message_to, so that a solution written for that exercise runs unchanged.
+// Such a function works by side effects. For each message, _handle() copies the real node's state into those globals, calls the function, and returns
+// what it changed and sent as JSON. One interpreter may serve many simulated nodes, so each node has its own globals.
 
 export const PRELUDE = `
 import json
@@ -8,7 +9,7 @@ import sys
 import time as _time
 
 class _Clock:
-    """Replaces the module time. Every call returns a later time than the one before, so a changed time stamp shows that the function recorded a peer."""
+    """Replaces the time module. time() is strictly increasing, so we can always detect that the function has updated a peer's timestamp."""
     now = 0
 
     def time(self):
@@ -23,9 +24,10 @@ class _Clock:
 
 _clock = sys.modules["time"] = _Clock()
 
-# The set of messages is emptied at this size, so that it does not fill the memory. Duplicates are still recognised, by the node itself.
-_MOST_MESSAGES = 20000
+# RECEIVED_MESSAGES is cleared at this size to bound its memory. No duplicate is missed: handle() restores the entry of the current message.
+_MAX_SEEN_MESSAGES = 20000
 
+# syntax.ts rewrites literals with unpacking, such as [*a, b], to calls of these four functions.
 def _list(*items):
     return list(items)
 
@@ -61,52 +63,53 @@ class _Node:
                 raise Exception("the message has no valid msg_type")
             if forwarded and "msg_originator" not in message:
                 raise Exception("a forwarded message needs its msg_originator")
-            copy = [message["msg_type"], message["ttl"], message.get("data"), message["msg_originator"] if forwarded else None]
-            if sent and sent[-1][1] == copy:
+            fields = [message["msg_type"], message["ttl"], message.get("data"), message["msg_originator"] if forwarded else None]
+            # Consecutive sends of the same message are merged into one entry with several recipients.
+            if sent and sent[-1][1] == fields:
                 sent[-1][0].append(peer)
             else:
-                sent.append([[peer], copy])
+                sent.append([[peer], fields])
 
-        given = {
+        provided = {
             "PING": "PING", "PONG": "PONG", "PRIME": "PRIME", "MESSAGE_TYPES": {"PING", "PONG", "PRIME"}, "MY_PORT": port, "MY_NAME": str(port),
             "STATE": state, "RECEIVED_MESSAGES": self.seen, "LOGS": [], "time": _clock, "json": json,
             "update_last_heard_from": update_last_heard_from, "send_message_to": send_message_to,
             "log_message": lambda message, received=False: None, "log_error": lambda error: None,
             "_list": _list, "_tuple": _tuple, "_set": _set, "_dict": _dict,
         }
-        names = {"__name__": "respond"}
-        names.update(given)
-        exec(code, names)
-        # A file that contains the start of node.py has just replaced some of these names by objects of its own.
-        names.update(given)
-        self.respond = names.get("respond")
+        namespace = dict(provided, __name__="respond")
+        exec(code, namespace)
+        # The user's file may have redefined some of these names, as the original node.py does, so they are restored.
+        namespace.update(provided)
+        self.respond = namespace.get("respond")
         if not callable(self.respond):
             raise Exception('there is no function: write "def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):"')
 
-    def answer(self, peers, biggest_prime, sender, msg_id, has_seen, message):
+    def handle(self, peers, biggest_prime, sender, msg_id, has_seen, message):
         state, seen, sent = self.state, self.seen, self.sent
-        known = state["peers"]
-        for peer in list(known):
+        last_seen = state["peers"]
+        for peer in list(last_seen):
             if peer not in peers:
-                known.pop(peer)
+                last_seen.pop(peer)
         for peer in peers:
-            if peer not in known:
-                known[peer] = _clock.time()
+            if peer not in last_seen:
+                last_seen[peer] = _clock.time()
         state["biggest_prime"], state["biggest_prime_sender"], state["msg_id"] = biggest_prime, sender, msg_id
         sent.clear()
-        if len(seen) > _MOST_MESSAGES:
+        if len(seen) > _MAX_SEEN_MESSAGES:
             seen.clear()
-        # The node decides whether it has seen a message: an originator that has restarted counts its messages from 0 again.
-        for name in ((message[1], message[3]), (message[3], message[1])):
+        # The real node decides what is a duplicate, since only it knows when a peer has restarted and reuses its msg_ids.
+        # Solutions identify a message by (msg_id, msg_originator) or by the reverse pair, so both are updated.
+        for key in ((message[1], message[3]), (message[3], message[1])):
             if has_seen:
-                seen.add(name)
+                seen.add(key)
             else:
-                seen.discard(name)
-        before, count = known.copy(), len(seen)
+                seen.discard(key)
+        last_seen_before, seen_count = last_seen.copy(), len(seen)
         self.respond(*message)
-        heard = [peer for peer in known if known[peer] != before.get(peer)]
+        alive = [peer for peer in last_seen if last_seen[peer] != last_seen_before.get(peer)]
         largest = [state["biggest_prime"], state["biggest_prime_sender"]]
-        return [heard, len(seen) > count, None if largest == [biggest_prime, sender] else largest, sent]
+        return [alive, len(seen) > seen_count, None if largest == [biggest_prime, sender] else largest, sent]
 
 _nodes = {}
 _code = None
@@ -114,14 +117,14 @@ _code = None
 def _load(source, file):
     global _code
     code = compile(source, file, "exec")
-    # Runs the file once, so that its errors are reported before it replaces the earlier one.
+    # A trial run: if the file raises an error, the previous version stays in use.
     _Node(0, code)
     _nodes.clear()
     _code = code
 
-def _answer(text):
-    port, *rest = json.loads(text)
+def _handle(text):
+    port, *arguments = json.loads(text)
     if port not in _nodes:
         _nodes[port] = _Node(port, _code)
-    return json.dumps(_nodes[port].answer(*rest))
+    return json.dumps(_nodes[port].handle(*arguments))
 `;

@@ -1,4 +1,5 @@
-// Runs a respond function that is written in Python. The interpreter is MicroPython, as WebAssembly, so the same code works in a node and in the page.
+// Lets users write their respond function, the message handler of a node (protocol/respond.ts), in Python. The interpreter is MicroPython compiled to
+// WebAssembly, so this works both in the daemon (--respond) and in the browser. Each message goes to Python as JSON; prelude.ts is the Python side.
 import type { Action, Message, Respond } from "../protocol/respond.ts";
 import { PRELUDE } from "./prelude.ts";
 import { withoutServer, withoutUnpacking } from "./syntax.ts";
@@ -7,9 +8,9 @@ export interface MicroPython {
 	runPython(code: string): unknown;
 	readonly globals: { get(name: string): PythonFunction };
 }
-type PythonFunction = (...values: string[]) => unknown;
+type PythonFunction = (...args: string[]) => unknown;
 
-/** An uncaught Python exception. Its stack names file and line as that of an error in JavaScript does. */
+/** An uncaught Python exception. Its `stack` gives the user's file and line in the format of a JavaScript stack trace. */
 class PythonError extends Error {
 	override readonly name = "PythonError";
 
@@ -22,60 +23,58 @@ class PythonError extends Error {
 	}
 }
 
-/** What the function did, as _answer() in the prelude returns it. heard: the peers that it recorded as alive. */
-type Answer = readonly [
-	heard: readonly number[],
-	remembers: boolean,
-	largest: readonly [exponent: number, sender: number] | null,
+/** The side effects of one call of the user's function, as _handle() in the prelude returns them. */
+type Effects = readonly [
+	peersMarkedAlive: readonly number[],
+	isMarkedSeen: boolean,
+	newLargestPrime: readonly [exponent: number, sender: number] | null,
 	sent: readonly (readonly [to: readonly number[], message: Sent])[],
 ];
-/** originator: null if the message is the node's own. */
+/** The originator is null for a new message of the node's own, and a number for a forwarded one. */
 type Sent = readonly [msg_type: Message["msg_type"], ttl: number, data: number | null, originator: number | null];
 
 export class Python {
 	readonly #load: PythonFunction;
-	readonly #answer: PythonFunction;
+	readonly #handle: PythonFunction;
 
 	constructor(interpreter: MicroPython) {
 		interpreter.runPython(PRELUDE);
 		this.#load = interpreter.globals.get("_load");
-		this.#answer = interpreter.globals.get("_answer");
+		this.#handle = interpreter.globals.get("_handle");
 	}
 
 	/**
-	 * Returns the function `respond` that this source defines. The function that was loaded before cannot be used any more. file: its name in errors.
-	 * This method and the returned function throw a PythonError if the Python code fails.
+	 * Returns the function `respond` that this source defines. It replaces any function that was loaded before. `file` is the name for error messages.
+	 * Both this method and the returned function throw a PythonError if the Python code raises an exception.
 	 */
 	load(source: string, file: string): Respond {
-		call(file, this.#load, withoutUnpacking(withoutServer(source)), file);
+		callPython(file, this.#load, withoutUnpacking(withoutServer(source)), file);
 		return (state, message) => {
-			const { id, peers, biggest_prime, biggest_prime_sender, msg_id } = state;
-			const { msg_type, msg_id: number, msg_forwarder, msg_originator, ttl, data } = message;
-			const stateFields = [id, peers, biggest_prime, biggest_prime_sender, msg_id, state.hasSeen(message)];
-			const text = JSON.stringify([...stateFields, [msg_type, number, msg_forwarder, msg_originator, ttl, data]]);
-			return actionsFrom(JSON.parse(call(file, this.#answer, text) as string) as Answer, id, message);
+			const stateFields = [state.id, state.peers, state.biggest_prime, state.biggest_prime_sender, state.msg_id, state.hasSeen(message)];
+			const messageFields = [message.msg_type, message.msg_id, message.msg_forwarder, message.msg_originator, message.ttl, message.data];
+			const effects = callPython(file, this.#handle, JSON.stringify([...stateFields, messageFields])) as string;
+			return toActions(JSON.parse(effects) as Effects, state.id, message);
 		};
 	}
 }
 
-function call(file: string, called: PythonFunction, ...values: string[]): unknown {
+function callPython(file: string, fn: PythonFunction, ...args: string[]): unknown {
 	try {
-		return called(...values);
+		return fn(...args);
 	} catch (error) {
 		throw error instanceof Error && error.name === "PythonError" ? new PythonError(error.message, file) : error;
 	}
 }
 
-function actionsFrom([heard, remembers, largest, sent]: Answer, id: number, message: Message): Action[] {
-	const actions: Action[] = heard.map((peer) => ({ do: "hear", peer }));
-	if (remembers) actions.push({ do: "remember" });
+function toActions([alivePeers, isMarkedSeen, largest, sent]: Effects, id: number, message: Message): Action[] {
+	const actions: Action[] = alivePeers.map((peer) => ({ do: "hear", peer }));
+	if (isMarkedSeen) actions.push({ do: "remember" });
 	if (largest !== null) actions.push({ do: "believe", exponent: largest[0], sender: largest[1] });
 	for (const [to, [msg_type, ttl, data, originator]] of sent) {
-		const fields = { msg_type, ttl, data, msg_forwarder: id };
-		// The node numbers its own messages. A copy keeps its msg_id, by which others recognise duplicates, and all fields that Python does not see.
-		const complete =
-			originator === null ? { ...fields, msg_id: 0, msg_originator: id } : { ...message, ...fields, msg_originator: originator };
-		actions.push({ do: "send", to, message: complete as Message });
+		const fields = { msg_type, ttl, data, msg_forwarder: id, msg_originator: originator ?? id };
+		// A new message gets its real msg_id from the node later. A forwarded one keeps its msg_id, and any fields that Python does not see.
+		const base = originator === null ? { msg_id: 0 } : message;
+		actions.push({ do: "send", to, message: { ...base, ...fields } as Message });
 	}
 	return actions;
 }

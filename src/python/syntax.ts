@@ -1,81 +1,71 @@
-// Prepares users' Python code for MicroPython: rewrites syntax that it cannot parse, and removes the web server of the original exercise.
-// Every line keeps its number, so that errors name the right one.
+// Two source-to-source rewrites that let solutions of the original Python exercise run in MicroPython (see python-respond.ts): one replaces syntax that
+// MicroPython cannot parse, the other removes the exercise's web server. Both preserve line numbers, so that errors point to the right line.
 
-/** Strings, comments, white space, names, and single characters. */
+/** A rough Python tokenizer. It matches a string literal, a comment, white space, a word, ** or any single character. */
 const TOKENS = /(?:"""(?:\\[^]|[^\\])*?"""|'''(?:\\[^]|[^\\])*?'''|"(?:\\[^]|[^"\\\n])*"|'(?:\\[^]|[^'\\\n])*')|#.*|\s+|\w+|\*\*|[^]/g;
-/** An expression begins after each of these words, so a bracket there does not call or index anything. */
+/** After these words a bracket starts a new expression. After any other word it is a call or an index. */
 const KEYWORDS = /^(?:and|assert|await|elif|else|except|from|if|in|is|not|or|return|while|yield)$/;
 
-/** An opening bracket. */
 interface Bracket {
-	/** The index of its token. */
-	readonly at: number;
-	/** The indexes of the tokens with which the items inside begin. */
+	/** The token indices of the opening bracket, and of the first token of each comma-separated item inside. */
+	readonly start: number;
 	readonly items: number[];
-	/** Whether it creates a list, a set, a dictionary or a tuple, which Python's grammar calls a display. Otherwise it calls or indexes something. */
-	readonly isDisplay: boolean;
+	/** True for a list, set, dictionary or tuple; false for the brackets of a call or an index. */
+	readonly isLiteral: boolean;
 }
 
-/**
- * Replaces [*a, b], {*a, b}, (*a, b) and {**a, "b": 1}, which MicroPython 1.27 does not know, by calls of _list, _set, _tuple and _dict
- * (see prelude.ts).
- */
+/** MicroPython 1.27 cannot parse [*a, b], {*a, b}, (*a, b) or {**a, "b": 1}. This turns them into calls of _list, _set, _tuple and _dict (prelude.ts). */
 export function withoutUnpacking(source: string): string {
 	const tokens = source.match(TOKENS) ?? [];
 	const open: Bracket[] = [];
-	/** The token before, without white space and comments. */
-	let last = "";
-	let isItemStart = false;
-	for (const [at, token] of tokens.entries()) {
+	let previous = "";
+	for (const [index, token] of tokens.entries()) {
 		if (/^(?:\s|#)/.test(token)) continue;
 		if (/^[)\]}]$/.test(token)) {
 			const bracket = open.pop();
-			if (bracket?.isDisplay === true) rewrite(tokens, bracket, at);
-			isItemStart = false;
-		} else {
-			if (isItemStart) open.at(-1)?.items.push(at);
-			isItemStart = token === ",";
-			if (/^[([{]$/.test(token)) {
-				open.push({ at, items: [], isDisplay: !/^[\w)\]}"']/.test(last) || KEYWORDS.test(last) });
-				isItemStart = true;
-			}
+			if (bracket?.isLiteral === true) rewriteLiteral(tokens, bracket, index);
+		} else if (/^[([{,]$/.test(previous)) open.at(-1)?.items.push(index);
+		if (/^[([{]$/.test(token)) {
+			const followsValue = /^[\w)\]}"']/.test(previous) && !KEYWORDS.test(previous);
+			open.push({ start: index, items: [], isLiteral: !followsValue });
 		}
-		last = token;
+		previous = token;
 	}
 	return tokens.join("");
 }
 
-/** Rewrites one pair of brackets if it contains an unpacking: {**a, "b": 1} becomes _dict(a, {"b": 1}). end: the index of the closing bracket. */
-function rewrite(tokens: string[], { at, items }: Bracket, end: number): void {
+/** Rewrites a literal in place if it contains * or **: {**a, "b": 1} becomes _dict(a, {"b": 1}). `end` is the index of its closing bracket. */
+function rewriteLiteral(tokens: string[], { start, items }: Bracket, end: number): void {
 	if (!items.some((item) => tokens[item]!.startsWith("*"))) return;
 	const isDictionary = items.some((item) => tokens[item] === "**");
-	const name = isDictionary ? "_dict" : { "[": "_list", "{": "_set", "(": "_tuple" }[tokens[at]!]!;
-	const isAfterWord = /\w$/.test(tokens[at - 1] ?? "");
-	tokens[at] = `${isAfterWord ? " " : ""}${name}(`;
+	const name = isDictionary ? "_dict" : { "[": "_list", "{": "_set", "(": "_tuple" }[tokens[start]!]!;
+	// "in[*a]" must not become "in_list(*a)".
+	const isAfterWord = /\w$/.test(tokens[start - 1] ?? "");
+	tokens[start] = `${isAfterWord ? " " : ""}${name}(`;
 	tokens[end] = ")";
 	if (!isDictionary) return;
 	for (const [index, item] of items.entries()) {
 		if (tokens[item] === "**") tokens[item] = "";
 		else {
-			// A pair such as "b": 1 becomes a dictionary of its own, up to the comma or the end.
-			let after = index + 1 < items.length ? items[index + 1]! - 1 : end;
-			while (after < end && tokens[after] !== ",") after--;
+			// A pair such as "b": 1 is wrapped in braces. It ends at the comma before the next item, or at the closing bracket.
+			let pairEnd = index + 1 < items.length ? items[index + 1]! - 1 : end;
+			while (pairEnd < end && tokens[pairEnd] !== ",") pairEnd--;
 			tokens[item] = `{${tokens[item]!}`;
-			tokens[after] = `}${tokens[after]!}`;
+			tokens[pairEnd] = `}${tokens[pairEnd]!}`;
 		}
 	}
 }
 
 /**
- * Removes the web server and the timers from a complete node.py of the original exercise, since this program replaces them. Only functions are kept, except
- * for those with a decorator, which belong to the server.
+ * If the source is a complete node.py of the original exercise, blanks out its Flask server and its timers, which gimps-node replaces. Only the top-level
+ * functions without a decorator remain.
  */
 export function withoutServer(source: string): string {
 	if (!/^(?:from|import) flask\b/m.test(source)) return source;
 	let isKept = false;
 	let isDecorated = false;
 	const lines = source.split("\n").map((line) => {
-		// An unindented line begins something new, except for the closing parenthesis of a def over several lines.
+		// An unindented line starts a new top-level statement, unless it is a comment or the closing parenthesis of a multi-line def.
 		if (/^[^\s#)]/.test(line)) {
 			isKept = line.startsWith("def ") && !isDecorated;
 			isDecorated = line.startsWith("@");

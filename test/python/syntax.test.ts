@@ -30,7 +30,7 @@ test.each([
 	expect(withoutUnpacking(source)).toBe(source);
 });
 
-test("of a whole node.py the functions are left, at their lines", () => {
+test("only the functions of a complete node.py remain, with their line numbers", () => {
 	const file = [
 		"from flask import Flask",
 		"app = Flask(__name__)",
