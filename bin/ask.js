@@ -8,34 +8,34 @@ import { createInterface } from "node:readline";
 import { passSignals, ROOT } from "./runtime.js";
 
 const folder = join(ROOT, "work");
-const answers = join(folder, "answers.json");
-/** One worker for each core: a second thread of the same core would not make it faster. */
-const usual = Math.max(1, Math.floor(availableParallelism() / 2));
+const answersFile = join(folder, "answers.json");
+/** One worker per physical core, assuming two hardware threads each. A second worker on the same core would gain nothing. */
+const defaultWorkers = Math.max(1, Math.floor(availableParallelism() / 2));
 
 mkdirSync(folder, { recursive: true });
-if (!existsSync(answers)) {
-	const typed = createInterface({ input: process.stdin });
-	const lines = typed[Symbol.asyncIterator]();
-	const ask = async (question, otherwise) => {
-		process.stdout.write(`${question} (Enter: ${otherwise}): `);
+if (!existsSync(answersFile)) {
+	const reader = createInterface({ input: process.stdin });
+	const lines = reader[Symbol.asyncIterator]();
+	const ask = async (question, defaultAnswer) => {
+		process.stdout.write(`${question} (Enter: ${defaultAnswer}): `);
 		const { value = "" } = await lines.next();
-		return value.trim() || String(otherwise);
+		return value.trim() || String(defaultAnswer);
 	};
 	const user = await ask("Your name on mersenne.org", "ANONYMOUS");
 	let workers = "";
-	while (!/^[1-9]\d*$/.test(workers)) workers = await ask("How many workers", usual);
-	typed.close();
-	writeFileSync(answers, JSON.stringify({ user, workers }));
+	while (!/^[1-9]\d*$/.test(workers)) workers = await ask("How many workers", defaultWorkers);
+	reader.close();
+	writeFileSync(answersFile, JSON.stringify({ user, workers }));
 }
-const { user, workers } = JSON.parse(readFileSync(answers, "utf8"));
-process.stdout.write(`${user} works with ${workers} workers in ${folder}; delete ${answers} to be asked again. Ctrl-C saves.\n`);
+const { user, workers } = JSON.parse(readFileSync(answersFile, "utf8"));
+process.stdout.write(`${user} works with ${workers} workers in ${folder}; delete ${answersFile} to be asked again. Ctrl-C saves.\n`);
 
-const hasClient = existsSync(join(folder, "autoprimenet.py"));
-if (!hasClient) {
+const hasAutoPrimeNet = existsSync(join(folder, "autoprimenet.py"));
+if (!hasAutoPrimeNet) {
 	process.stdout.write(`To fetch work and send results automatically, put autoprimenet.py into ${folder} (see docs/GIMPS.md).\n`);
 	process.stdout.write(`Otherwise put lines from https://www.mersenne.org/manual_assignment/ into ${join(folder, "worktodo.txt")}.\n`);
 }
-const args = ["work", "--dir", folder, "--user", user, "--workers", workers, ...(hasClient ? ["--primenet"] : [])];
+const args = ["work", "--dir", folder, "--user", user, "--workers", workers, ...(hasAutoPrimeNet ? ["--primenet"] : [])];
 const child = spawn(process.execPath, [join(ROOT, "bin", "gimps-node.js"), ...args], { stdio: ["inherit", "inherit", "inherit", "ipc"] });
 passSignals(child);
 child.on("exit", (code) => void (process.exitCode = code ?? 1));

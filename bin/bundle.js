@@ -6,7 +6,7 @@ import { basename, dirname, isAbsolute, join, relative, resolve } from "node:pat
 import { build } from "rolldown";
 
 /** The entry points of processes and threads, and files that are loaded by their URL. */
-const STARTED = [
+const ENTRY_POINTS = [
 	"cli/main.ts",
 	"engine/host/thread-main.ts",
 	"engine/integers/half-gcd.ts",
@@ -22,32 +22,32 @@ const SPLITTING = {
 	"engine/process/compute-main.ts": true,
 };
 /** Packages that are included in the bundles. Node would need ten milliseconds to find the files of a small package. */
-const BUNDLED = ["ansi-escapes", "eventsource-parser", "yargs"];
-/** Files in dist/ that other steps of the build write. */
-const OTHER_STEPS = /^(kernels|page|standalone|\.built-(kernels|page|standalone))$/;
+const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
+/** Files in dist/ that other steps of the build write, and that this step must not delete. */
+const OUTPUT_OF_OTHER_STEPS = /^(kernels|page|standalone|\.built-(kernels|page|standalone))$/;
 
-/** Modules of Node that load slowly and that most commands do not use. Only functions may be imported from them. */
-const LOADED_LATE = /(crypto|v8|vm)$/;
+/** Built-in modules that load slowly and that most commands do not use. Only functions may be imported from them. */
+const LAZY_MODULES = /(crypto|v8|vm)$/;
 
-/** Replaces a package that yargs uses to measure the width of Chinese characters and emoji. It takes 80 % of the time to load yargs, and our help is in English. */
-const plainWidth = {
-	name: "plain width",
+/** Stubs out the package with which yargs measures the width of Chinese characters and emoji. It accounts for 80 % of yargs's load time, and our help is in English. */
+const stubStringWidth = {
+	name: "stub string-width",
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
-/** Replaces imports of Node's modules by process.getBuiltinModule(). An import would evaluate all their exports, and load further modules for that. */
-const plainBuiltins = {
-	name: "plain builtins",
+/** Replaces imports of built-in modules with process.getBuiltinModule(). An import would evaluate all their exports, and load further modules for that. */
+const directBuiltins = {
+	name: "direct builtins",
 	renderChunk: (code) => ({
 		code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, (line, names, id) =>
-			isBuiltin(id) ? withoutImport(names, id) : line,
+			isBuiltin(id) ? replaceImport(names, id) : line,
 		),
 		map: null,
 	}),
 };
 
-for (const name of readdirSync("dist")) if (!OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
-const bundles = await Promise.all(STARTED.map(bundle));
+for (const name of readdirSync("dist")) if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
+const bundles = await Promise.all(ENTRY_POINTS.map(bundle));
 writeFileSync("dist/LICENSES", licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))));
 
 /** Makes dist/a/b.js from src/a/b.ts. */
@@ -56,11 +56,12 @@ function bundle(file) {
 	return build({
 		input: join("src", file),
 		platform: "node",
-		external: (id, importer = "") => !id.startsWith(".") && !isAbsolute(id) && !BUNDLED.includes(id) && !importer.includes("node_modules"),
+		external: (id, importer = "") =>
+			!id.startsWith(".") && !isAbsolute(id) && !BUNDLED_PACKAGES.includes(id) && !importer.includes("node_modules"),
 		plugins: [
-			{ name: "addresses", transform: (code, id) => keepAddress(code, relative(resolve("src", folder), id)) },
-			plainWidth,
-			plainBuiltins,
+			{ name: "preserve module URLs", transform: (code, id) => preserveModuleUrl(code, relative(resolve("src", folder), id)) },
+			stubStringWidth,
+			directBuiltins,
 		],
 		output: {
 			dir: join("dist", folder),
@@ -72,18 +73,18 @@ function bundle(file) {
 	});
 }
 
-/** Modules find other files relative to import.meta.url. In a bundle this is replaced by the URL that the module would have without bundling. path: of the module, relative to the bundle. */
-function keepAddress(code, path) {
-	const address = path.replaceAll("\\", "/").replace(/ts$/, "js");
-	return { code: code.replaceAll("import.meta.url", `new URL("${address}", import.meta.url).href`), map: null };
+/** Modules locate other files through import.meta.url, so it is rewritten to the URL that the module would have unbundled. `path` is relative to the bundle. */
+function preserveModuleUrl(code, path) {
+	const url = path.replaceAll("\\", "/").replace(/ts$/, "js");
+	return { code: code.replaceAll("import.meta.url", `new URL("${url}", import.meta.url).href`), map: null };
 }
 
-/** Returns a replacement for an import, in one line so that line numbers do not change. Modules in LOADED_LATE are loaded at the first call of one of their functions. */
-function withoutImport(names, id) {
+/** Returns the code that replaces an import, on one line to preserve line numbers. A lazy module is loaded when one of its functions is first called. */
+function replaceImport(names, id) {
 	const from = `process.getBuiltinModule("${id}")`;
-	if (!LOADED_LATE.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
-	const each = names.split(", ").map((name) => name.split(" as "));
-	return each.map(([name, own = name]) => `let ${own} = (...given) => (${own} = ${from}.${name})(...given);`).join(" ");
+	if (!LAZY_MODULES.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
+	const imports = names.split(", ").map((name) => name.split(" as "));
+	return imports.map(([name, local = name]) => `let ${local} = (...args) => (${local} = ${from}.${name})(...args);`).join(" ");
 }
 
 /** Returns the licences of the packages that are included in the bundles. */

@@ -1,4 +1,5 @@
-// Runs the built program in a child process, with a Node that is new enough. Both processes end together.
+// The fallback of gimps-node.js if the program is not built or this Node is too old. It finds or fetches a newer Node, and runs the program with it in a
+// child process. Both processes exit together.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fetchNode, findNode, passSignals, ROOT, SetupError } from "./runtime.js";
@@ -8,28 +9,17 @@ if (existsSync(cli)) launch();
 else fail("gimps-node is not built yet: run `npm run build` in its folder");
 
 function launch() {
-	const node = findNode() ?? fetched();
-	if (node !== undefined) runInChild(node);
-}
-
-/** Fetches a Node. This takes a while at the first start on an old Node, so its progress is printed. */
-function fetched() {
 	try {
-		return fetchNode((line) => process.stderr.write(`gimps-node: ${line}\n`));
+		runInChild(findNode() ?? fetchNode((line) => process.stderr.write(`gimps-node: ${line}\n`)));
 	} catch (error) {
 		if (!(error instanceof SetupError)) throw error;
 		fail(`gimps-node: ${error.message}`);
-		return undefined;
 	}
 }
 
-/** The child receives every signal of this process, and this process exits with the child's exit code. If this process is killed, the child notices that
- * the IPC channel is closed, and ends. */
+/** Forwards termination signals to the child, and exits the way it does. If this process is killed, the child sees its IPC channel close and exits. */
 function runInChild(executable) {
-	const child = spawn(executable, [cli, ...process.argv.slice(2)], {
-		stdio: ["inherit", "inherit", "inherit", "ipc"],
-		env: process.env,
-	});
+	const child = spawn(executable, [cli, ...process.argv.slice(2)], { stdio: ["inherit", "inherit", "inherit", "ipc"] });
 	passSignals(child);
 	child.on("exit", (code, signal) => {
 		if (signal !== null) {

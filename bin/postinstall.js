@@ -1,5 +1,5 @@
 // npm runs this after it has installed the package. On an old Node it fetches a newer one now, because an administrator who installs the program for
-// all users may write to its folder, and the users may not.
+// all users can write to its folder, while the users themselves cannot.
 import { currentNode } from "./runtime.js";
 
 try {

@@ -7,33 +7,33 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync,
 import { delimiter, dirname, join } from "node:path";
 import { currentNode, npm, passSignal, passSignals, ROOT, run, SetupError } from "./runtime.js";
 
-const CHECK_PARENT_EVERY_MS = 500;
+const PARENT_CHECK_INTERVAL_MS = 500;
 
 process.chdir(ROOT);
-if (isOwnInstall()) process.exit();
+if (isInstallInClone()) process.exit();
 
 let node;
 try {
-	node = currentNode(say);
+	node = currentNode(report);
 	process.env.PATH = [dirname(node), join(ROOT, "node_modules", ".bin"), process.env.PATH].join(delimiter);
 	installPackages();
 	build("program", ["src", "bin/bundle.js"], [node, "bin/bundle.js"]);
 	build("kernels", ["src/engine/kernel", "src/engine/native"], [node, "src/engine/kernel/generator/build.ts"]);
 	const vite = (...config) => [node, "node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn", ...config];
 	build("page", ["src"], vite());
-	// The page without a server has the protocol in it.
+	// The standalone page needs no server: it contains the protocol, and simulates its nodes.
 	build("standalone", ["src"], vite("--mode", "standalone"));
 } catch (error) {
 	if (!(error instanceof SetupError)) throw error;
 	die(error.message);
 }
-runCommand(withDefaults(process.argv.slice(2)));
+runCommand(applyEnvDefaults(process.argv.slice(2)));
 
 /**
- * Whether `npm install` runs this in a clone, as the script `prepare`. Then nothing has to be built, because the first command that needs it will do that.
- * If npm installs the program from a git address, it runs `prepare` as well, but was started in another folder; that package must be built now.
+ * Whether `npm install` runs this in a clone, as the `prepare` script. The build can then wait for the first command that needs it.
+ * If npm installs the program from a git URL, it runs `prepare` as well, but was started in another folder; that package must be built now.
  */
-function isOwnInstall() {
+function isInstallInClone() {
 	const { npm_lifecycle_event: event, INIT_CWD: startedIn } = process.env;
 	return event === "prepare" && startedIn !== undefined && realpathSync(startedIn) === realpathSync(ROOT);
 }
@@ -45,22 +45,22 @@ function isOwnInstall() {
 function installPackages() {
 	const installed = "node_modules/.package-lock.json";
 	const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
-	const isWhole = Object.keys({ ...dependencies, ...devDependencies }).every((name) => existsSync(join("node_modules", name)));
-	if (isWhole && existsSync(installed) && statSync(installed).mtimeMs >= statSync("package-lock.json").mtimeMs) return;
-	say("installing the packages of the lock file");
+	const isComplete = Object.keys({ ...dependencies, ...devDependencies }).every((name) => existsSync(join("node_modules", name)));
+	if (isComplete && existsSync(installed) && statSync(installed).mtimeMs >= statSync("package-lock.json").mtimeMs) return;
+	report("installing the packages of the lock file");
 	npm(node, ["ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"]);
 }
 
 /** Runs a step of the build if the contents of its inputs have changed since it last succeeded. */
 function build(step, inputs, command) {
 	const stamp = `dist/.built-${step}`;
-	const now = digest([...inputs, "package-lock.json"]);
-	if (existsSync(stamp) && readFileSync(stamp, "utf8") === now) return;
-	say(`building ${step}`);
+	const hash = digest([...inputs, "package-lock.json"]);
+	if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return;
+	report(`building ${step}`);
 	mkdirSync("dist", { recursive: true });
 	rmSync(stamp, { force: true });
 	run(command[0], command.slice(1));
-	writeFileSync(stamp, now);
+	writeFileSync(stamp, hash);
 }
 
 /** Returns the SHA-256 hash of the names and contents of all input files. */
@@ -78,15 +78,15 @@ function filesBelow(path) {
 		.sort();
 }
 
-/** Sets the variables NAME=VALUE that precede the command, unless the user has set them. Returns the command. */
-function withDefaults([first = "", ...words]) {
+/** Sets each leading NAME=VALUE in the environment, unless the variable is already set. Returns the remaining words, which are the command. */
+function applyEnvDefaults([first = "", ...words]) {
 	const [, name, value] = /^([A-Z_]+)=(.*)$/.exec(first) ?? [];
 	if (name === undefined) return first === "" ? [] : [first, ...words];
 	process.env[name] ??= value;
-	return withDefaults(words);
+	return applyEnvDefaults(words);
 }
 
-/** Runs a command. Signals are passed on to it, and this process exits with its exit code. */
+/** Runs a command. Signals are forwarded to it, and this process exits with its exit code. */
 function runCommand([command, ...args]) {
 	if (command === undefined) return;
 	const script = command === "node" ? [] : [command === "gimps-node" ? "bin/gimps-node.js" : scriptOf(command)];
@@ -96,7 +96,7 @@ function runCommand([command, ...args]) {
 	// If npm receives a signal, only the shell between npm and this process ends. This process then has another parent, and asks the command to end.
 	const parent = process.ppid;
 	const isOrphan = () => process.env.npm_lifecycle_event !== undefined && process.ppid !== parent;
-	setInterval(() => isOrphan() && passSignal(child, "SIGHUP"), CHECK_PARENT_EVERY_MS).unref();
+	setInterval(() => isOrphan() && passSignal(child, "SIGHUP"), PARENT_CHECK_INTERVAL_MS).unref();
 	child.on("error", (error) => die(`cannot run ${command}: ${error.message}`));
 	child.on("exit", (code) => {
 		process.exitCode = code ?? 1;
@@ -112,11 +112,11 @@ function scriptOf(command) {
 	return join(folder, bin[command]);
 }
 
-function say(line) {
+function report(line) {
 	process.stderr.write(`gimps-node set-up: ${line}\n`);
 }
 
 function die(line) {
-	say(line);
+	report(line);
 	process.exit(1);
 }

@@ -1,12 +1,13 @@
 """Runs AutoPrimeNet for gimps-node: python3 start-autoprimenet.py SECONDS VERSION autoprimenet.py OPTIONS
 
-AutoPrimeNet's file is not changed. Functions that it calls are wrapped, so that it registers this machine as gimps-node, sends the results of
-gimps-node, and fetches certificates.
+AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its file is not changed. Instead, library functions that it calls are
+monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates.
 
-It runs until standard input ends, or until a line arrives there after SECONDS have passed: gimps-node then starts it again, to ask for work.
-If AutoPrimeNet exits by itself, this script waits for the same time. With 0 there is one exchange with the server and no waiting.
+The script runs until its standard input closes. A line on standard input also ends it, once SECONDS have passed: gimps-node then restarts it to ask
+for work. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too. With SECONDS = 0 there is one exchange with the server.
 
-It never stops between a request and the note of its answer, because AutoPrimeNet would repeat the request. It removes its lock files.
+Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet would repeat a request whose answer it has not recorded. It then
+removes AutoPrimeNet's lock files.
 """
 
 import argparse
@@ -29,15 +30,15 @@ FIXED_OPTIONS = ["--mlucas", "--results-file", "results.json.txt", "--cert-work"
 ONLY_REGISTERED = 3
 
 # AutoPrimeNet's own limit of lines in worktodo.txt. With more workers than that, some would never get one.
-USUAL_LIMIT = 15
+DEFAULT_MAX_EXPONENTS = 15
 
 # Messages that are shown on the terminal besides warnings and errors, and warnings that are hidden: one that every new assignment causes, and those
 # about connections that are tried again. autoprimenet.log has everything.
-SHOWN = re.compile(r"Got assignment|Sending result|Assignment registered|Unreserving|Proof file .*uploaded|CERT .*downloaded")
-NOT_SHOWN = ("Finish cannot be estimated", "Retrying (")
+SHOWN_MESSAGES = re.compile(r"Got assignment|Sending result|Assignment registered|Unreserving|Proof file .*uploaded|CERT .*downloaded")
+HIDDEN_WARNINGS = ("Finish cannot be estimated", "Retrying (")
 
 started = time.time()
-locks, requests_under_way, stopping = set(), set(), threading.Event()
+locks, pending_requests, stopping = set(), set(), threading.Event()
 
 
 def option(name, default):
@@ -63,14 +64,14 @@ def is_registered():
 
 
 def write_settings():
-    """Sets our name and a limit that leaves each worker a line, and returns the file's name."""
+    """Writes our program name, and a limit of assignments that is high enough for all workers. Returns the name of the settings file."""
     settings, path = read_settings()
     for section in ("PrimeNet", "Internals"):
         if not settings.has_section(section):
             settings.add_section(section)
     settings.set("Internals", "program", "gimps-node " + VERSION)
     needed = 2 * (int(option("--num-cache", 0)) + 1)
-    if int(settings.get("PrimeNet", "MaxExponents", fallback=None) or USUAL_LIMIT) < needed:
+    if int(settings.get("PrimeNet", "MaxExponents", fallback=None) or DEFAULT_MAX_EXPONENTS) < needed:
         settings.set("PrimeNet", "MaxExponents", str(needed))
     with io.open(path + ".new", "w", encoding="utf-8") as file:
         settings.write(file)
@@ -78,12 +79,12 @@ def write_settings():
     return os.path.basename(path)
 
 
-def wrap(owner, name, make):
-    setattr(owner, name, make(getattr(owner, name)))
+def wrap(owner, name, decorator):
+    setattr(owner, name, decorator(getattr(owner, name)))
 
 
 def accept_our_results(compile_pattern):
-    """AutoPrimeNet sends the results of programs that one pattern names."""
+    """AutoPrimeNet sends only the results of programs that a regular expression lists. This adds gimps-node to that list."""
 
     def compile_with_name(pattern, *flags):
         if isinstance(pattern, str) and pattern.startswith('"(?:Prime95|'):
@@ -94,7 +95,7 @@ def accept_our_results(compile_pattern):
 
 
 def allow_certificates(fail):
-    """AutoPrimeNet fetches certificates for PRPLL alone, and exits with this error for other programs."""
+    """AutoPrimeNet allows --cert-work only for the program PRPLL. This suppresses its usage error for other programs."""
     return lambda parser, message: message.startswith("Proof certification work") or fail(parser, message)
 
 
@@ -103,68 +104,68 @@ def show_selected(emit):
         text = record.getMessage()
         if type(handler) is not logging.StreamHandler:
             emit(handler, record)
-        elif SHOWN.match(text) or (record.levelno >= logging.WARNING and not text.startswith(NOT_SHOWN)):
+        elif SHOWN_MESSAGES.match(text) or (record.levelno >= logging.WARNING and not text.startswith(HIDDEN_WARNINGS)):
             print("AutoPrimeNet: " + text)
 
     return emit_selected
 
 
 def write_sent_results_at_once(open_text):
-    def open_unbuffered(path, *more, **named):
+    def open_unbuffered(path, *args, **kwargs):
         if str(path).endswith("results_sent.txt"):
-            named["buffering"] = 1
-        return open_text(path, *more, **named)
+            kwargs["buffering"] = 1
+        return open_text(path, *args, **kwargs)
 
     return open_unbuffered
 
 
-def note_created_locks(open_file):
-    def open_and_note(path, flags, *more, **named):
-        file = open_file(path, flags, *more, **named)
+def track_created_locks(open_file):
+    def open_and_track(path, flags, *args, **kwargs):
+        file = open_file(path, flags, *args, **kwargs)
         if flags & os.O_EXCL and str(path).endswith(".lck"):
             locks.add(path)
         return file
 
-    return open_and_note
+    return open_and_track
 
 
-def note_removed_locks(remove):
-    def remove_and_note(path, *more, **named):
-        remove(path, *more, **named)
+def track_removed_locks(remove):
+    def remove_and_track(path, *args, **kwargs):
+        remove(path, *args, **kwargs)
         locks.discard(path)
 
-    return remove_and_note
+    return remove_and_track
 
 
-def note_requests(send):
-    """Counts requests under way. Once this script is stopping, no new one begins."""
+def track_requests(send):
+    """Tracks pending HTTP requests, and blocks new ones once this script is stopping."""
 
-    def send_and_note(*more, **named):
+    def send_and_track(*args, **kwargs):
         while stopping.is_set():
             time.sleep(1)
         request = object()
-        requests_under_way.add(request)
+        pending_requests.add(request)
         try:
-            return send(*more, **named)
+            return send(*args, **kwargs)
         finally:
-            requests_under_way.discard(request)
+            pending_requests.discard(request)
 
-    return send_and_note
+    return send_and_track
 
 
 def stop():
     stopping.set()
-    latest = time.time() + 10
-    while requests_under_way and time.time() < latest:
+    deadline = time.time() + 10
+    while pending_requests and time.time() < deadline:
         time.sleep(0.05)
-    # Leaves time to note the last answer in results_sent.txt.
+    # Leaves time to record the last answer in results_sent.txt.
     time.sleep(0.2)
     for path in list(locks):
         os.remove(path)
     os._exit(0)
 
 
-def stop_with_input():
+def stop_on_stdin():
     for _ in sys.stdin:
         if 0 < SECONDS < time.time() - started:
             break
@@ -176,18 +177,18 @@ wrap(argparse.ArgumentParser, "error", allow_certificates)
 wrap(optparse.OptionParser, "error", allow_certificates)
 wrap(logging.StreamHandler, "emit", show_selected)
 wrap(io, "open", write_sent_results_at_once)
-wrap(os, "open", note_created_locks)
-wrap(os, "remove", note_removed_locks)
+wrap(os, "open", track_created_locks)
+wrap(os, "remove", track_removed_locks)
 try:
     import requests
 
-    wrap(requests.Session, "request", note_requests)
+    wrap(requests.Session, "request", track_requests)
 except ImportError:
     # gimps-node has checked for it if AutoPrimeNet needs it.
     pass
 # A terminal sends Ctrl-C to this process too. gimps-node closes the standard input when it exits.
 signal.signal(signal.SIGINT, signal.SIG_IGN)
-threading.Thread(target=stop_with_input, daemon=True).start()
+threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
 sys.argv = [PROGRAM, "--config-file", write_settings()] + FIXED_OPTIONS + OPTIONS
 code = 0

@@ -1,4 +1,4 @@
-// `npm run update:node`: pins in package.json the newest Node that npm has for each platform, with the hash of its package, and says what changed.
+// `npm run update:node`: pins in package.json the newest Node that npm has for each platform, with the hash of its package, and prints what changed.
 // It stays within the major versions that are pinned: to move to another, change the first number of a version by hand, then run this.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { ROOT } from "./runtime.js";
 
 const file = join(ROOT, "package.json");
 const manifest = JSON.parse(readFileSync(file, "utf8"));
-/** The npm packages and their hashes, by the version of Node. */
+/** For each version of Node: the hashes of its npm packages, by package name. */
 const newest = {};
 for (const { version, integrity } of manifest.config.runtimes)
 	for (const name of Object.keys(integrity)) {
