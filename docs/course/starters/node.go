@@ -1,4 +1,4 @@
-// The start of a node: go run node.go PORT PEERS. It accepts connections and splits the input into lines. The comments say what is missing, by level.
+// A skeleton of a node. Run it with: go run node.go PORT PEERS. It accepts connections and splits the input into lines. Comments mark what each level adds.
 package main
 
 import (
@@ -60,7 +60,7 @@ func (node *Node) serve(link *Link) {
 
 func (node *Node) respond(link *Link, message Message) {
 	// Level 1: answer a PING.
-	// Level 3: the forwarder was last seen now.
+	// Level 3: record that the forwarder has just been seen.
 	// Level 4: ignore duplicates, forward a PRIME, remember the largest.
 	// Level 5a: connect to the originator of a PRIME.
 	// Level 6: verify the PRIME (math/big).

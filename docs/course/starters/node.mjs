@@ -1,4 +1,4 @@
-// The start of a node: node node.mjs PORT PEERS. It accepts connections and splits the input into lines. The comments say what is missing, by level.
+// A skeleton of a node. Run it with: node node.mjs PORT PEERS. It accepts connections and splits the input into lines. Comments mark what each level adds.
 import { createServer } from "node:net";
 
 const PORT = Number(process.argv[2]);
@@ -33,7 +33,7 @@ function open(socket) {
 
 function respond(link, message) {
 	// Level 1: answer a PING.
-	// Level 3: the forwarder was last seen now.
+	// Level 3: record that the forwarder has just been seen.
 	// Level 4: ignore duplicates, forward a PRIME, remember the largest.
 	// Level 5a: connect to the originator of a PRIME.
 	// Level 6: verify the PRIME.

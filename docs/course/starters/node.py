@@ -1,4 +1,4 @@
-"""The start of a node: python3 node.py PORT PEERS. It accepts connections and splits the input into lines. The comments say what is missing, by level."""
+"""A skeleton of a node. Run it with: python3 node.py PORT PEERS. It accepts connections and splits the input into lines. Comments mark what each level adds."""
 import json
 import socket
 import sys
@@ -35,7 +35,7 @@ class Link:
 
 def respond(link, message):
     # Level 1: answer a PING.
-    # Level 3: the forwarder was last seen now.
+    # Level 3: record that the forwarder has just been seen.
     # Level 4: ignore duplicates, forward a PRIME, remember the largest.
     # Level 5a: connect to the originator of a PRIME.
     # Level 6: verify the PRIME.

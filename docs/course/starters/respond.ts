@@ -7,7 +7,7 @@ import type { Action, Message, State } from "gimps-node/respond";
 export default function respond(state: State, message: Message): Action[] {
 	const actions: Action[] = [];
 
-	// The forwarder is alive: it was last seen now. This also holds for a duplicate.
+	// Record that the forwarder is alive, even if the message is a duplicate.
 	// { do: "hear", peer: ... }
 
 	// If the message is a duplicate (the same originator and msg_id), do nothing more. Otherwise remember it.
@@ -19,7 +19,7 @@ export default function respond(state: State, message: Message): Action[] {
 	// PRIME: if the exponent is larger than the largest one known, it becomes the largest. Which node found it?
 	// { do: "believe", exponent: ..., sender: ... }
 
-	// PRIME: the originator becomes a peer, last seen now. This is the only way to learn of new peers.
+	// PRIME: the originator becomes a peer: record that it is alive, too. This is the only way to learn of new peers.
 
 	// PRIME: if the ttl is above 0, forward the message with ttl - 1. Change only one other field. Send it neither to the peer from which it came nor
 	// to its originator.
