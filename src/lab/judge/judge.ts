@@ -30,11 +30,11 @@ const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: 
 	},
 	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is known only within one link.
 	counter: (sent) => {
-		const ofType = (type: string): Entry[] => sent.filter((entry) => messageOf(entry)?.msg_type === type);
-		for (const entries of Map.groupBy([...ofType("PING"), ...ofType("PONG")], ({ link }) => link).values()) {
-			const ids = entries.toSorted((a, b) => a.at - b.at).map((entry) => messageOf(entry)!.msg_id);
-			for (let i = 1; i < ids.length; i++)
-				assert(ids[i]! > ids[i - 1]!, `msg_id ${ids[i]} comes after ${ids[i - 1]}`, entries[i - 1], entries[i]);
+		const pingsAndPongs = sent.filter((entry) => ["PING", "PONG"].includes(messageOf(entry)?.msg_type ?? ""));
+		for (const entries of Map.groupBy(pingsAndPongs, ({ link }) => link).values()) {
+			const ids = entries.map((entry) => messageOf(entry)!.msg_id);
+			const index = ids.findIndex((id, i) => i > 0 && id <= ids[i - 1]!);
+			assert(index < 0, `msg_id ${ids[index]} comes after ${ids[index - 1]}`, entries[index - 1], entries[index]);
 		}
 	},
 };

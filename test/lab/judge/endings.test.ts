@@ -133,6 +133,21 @@ test.concurrent("--check runs a single check, and that check detects a node that
 	expect(unknown!.checks[0]!.conversation?.some(({ text }) => text.includes('{"msg_type":"",'))).toBe(true);
 });
 
+/** Answers the first line of each connection with two PONGs, and then sends a PING with a smaller msg_id. */
+const COUNTS_BACK = `
+const port = +process.argv[1];
+const line = (msg_type, msg_id) => JSON.stringify({ msg_type, msg_id, msg_forwarder: port, msg_originator: port, ttl: 0, data: null }) + "\\n";
+require("node:net").createServer((link) => {
+	link.on("error", () => {}).once("data", () => link.write(line("PONG", 5) + line("PONG", 6) + line("PING", 1)));
+}).listen(port, "127.0.0.1");`;
+
+test.concurrent("if a msg_id decreases, the report shows the two messages between which it does", { tags: "long" }, async () => {
+	const { checks } = await judged(ground, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
+	const { reason, conversation = [] } = checks.find(({ id }) => id === "counter")!;
+	expect(reason).toBe("msg_id 1 comes after 6");
+	expect(conversation.map(({ text }) => JSON.parse(text).msg_id)).toEqual([6, 1]);
+});
+
 test.concurrent("the text report shows each level, the messages that prove a failure, and what the node printed", async () => {
 	const silent =
 		"console.error('Traceback: of a thread'); require('node:net').createServer((s) => s.on('error', () => {})).listen(Number(process.argv[1]), '127.0.0.1')";
