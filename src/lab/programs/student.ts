@@ -12,6 +12,7 @@ import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError, onEndSignal } from "../../cli/endings.ts";
 import type { Address } from "../../common/address.ts";
+import { attempt } from "../../common/attempt.ts";
 import { waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
@@ -27,6 +28,7 @@ const HEARTBEAT_INTERVAL_MS = 5_000;
 const MAX_UNSENT_BYTES = 1_048_576;
 /** How much of a crashed program's stderr is reported. The teacher would truncate a longer text at its end, which is where the error is. */
 const REPORTED_STDERR_CHARACTERS = 1_000;
+const CHECK_COMMAND = "check the command that the teacher's machine shows";
 const CLASS_ENDED = "the class has ended, or cannot be reached";
 
 interface StudentOptions {
@@ -44,8 +46,9 @@ interface StudentOptions {
 export async function attendClass(options: StudentOptions): Promise<void> {
 	const { teacher, name, waitSeconds } = options;
 	let socket: Socket | null = await connectTo(teacher).catch(({ message }: Error) => {
-		const remedy = "check the command that the teacher's machine shows, and the network connection";
-		throw new CommandError(`no class answers at ${teacher.host}:${teacher.port} (${message}): ${remedy}`);
+		throw new CommandError(
+			`no class answers at ${teacher.host}:${teacher.port} (${message}): ${CHECK_COMMAND}, and the network connection`,
+		);
 	});
 	const student = new Student(options);
 	onEndSignal(() => void student.exit());
@@ -79,7 +82,7 @@ class Student {
 	async attend(socket: Socket, request: JoinRequest): Promise<void> {
 		this.#socket = socket;
 		socket.on("error", () => {});
-		readLines(socket, (line) => this.#handleMessage(JSON.parse(line) as FromClass));
+		readLines(socket, (line) => this.#handleLine(line));
 		sendMessage(socket, this.#id === 0 ? request : { ...request, id: this.#id });
 		const heartbeat = setInterval(() => socket.write("\n"), HEARTBEAT_INTERVAL_MS);
 		await new Promise((resolve) => socket.once("close", resolve));
@@ -100,8 +103,11 @@ class Student {
 		process.exit(error === undefined ? 0 : 1);
 	}
 
-	#handleMessage(message: FromClass): void {
-		if (message.type === "welcome") void this.#onWelcome(message);
+	#handleLine(line: string): void {
+		const message = attempt<FromClass | null>(() => JSON.parse(line), null);
+		const { host, port } = this.#options.teacher;
+		if (message === null) void this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
+		else if (message.type === "welcome") void this.#onWelcome(message);
 		else if (message.type === "meet") void this.#translator?.openProxy(message.id);
 		else if (message.type === "refused") void this.exit(message.reason);
 		else this.#translator?.deliver(message);

@@ -1,6 +1,7 @@
 // The teacher's side of a class, with plain sockets as students: their node ids, their results, and what the page shows.
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { createServer } from "node:http";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -143,6 +144,17 @@ test("the page shows the error of a program even after a lot of other output", a
 	expect(reason).toMatch(/^your node ended with exit code 1\n/);
 	expect(reason).toContain("my table is broken");
 	await student.ended;
+});
+
+test("a student who gives the port of a web page instead of the class's gets a one-line error", async () => {
+	const pagePort = await freePorts();
+	const page = createServer().listen(pagePort, "127.0.0.1");
+	await once(page, "listening");
+	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${pagePort}`]);
+	const { code } = await student.ended;
+	page.close();
+	expect(student.stderr).toMatch(/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/);
+	expect(code).toBe(1);
 });
 
 test("a student who has corrected the function is no longer shown as crashed, even after a restart", async () => {
