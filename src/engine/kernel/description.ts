@@ -1,14 +1,14 @@
-// The description of a kernel: lines of scalar code, and operations on vectors. The emitter writes it. Two back ends read it: generator/assembly-script.ts
-// prints it as AssemblyScript, and native/compiler/ translates it into machine code.
+// The description of a kernel, an intermediate form of its SIMD code: a list of lines of scalar code and of statements on vectors. generator/emitter.ts
+// builds it. generator/assembly-script.ts prints it as AssemblyScript, and ../native/compiler/ translates it into machine code.
 
-/** The name of a vector of L lanes. */
+/** The name of a vector of L doubles, its lanes. */
 export type Vector = string;
 /** The name of a mask, which has one bit for each lane. */
 export type Mask = string;
 
 export interface Description {
 	readonly items: readonly Item[];
-	/** The doubles that lie at CONSTANTS_NAME, in order. */
+	/** The doubles to which CONSTANTS_NAME points. */
 	readonly constants: readonly number[];
 }
 
@@ -18,7 +18,7 @@ export type Item = string | VectorStatement;
 /** The name of the pointer to the constants. */
 export const CONSTANTS_NAME = "CONSTANTS";
 
-/** Operations apply to each lane separately, unless said otherwise. */
+/** Operations on the operands a, b and c. Those up to "addHighProduct" apply to each lane separately; the others move lanes. */
 export type Operation =
 	| "add"
 	| "sub"
@@ -34,7 +34,7 @@ export type Operation =
 	| "subIntegers"
 	/** Defines a variable, or assigns to it. All other names are defined exactly once. */
 	| "copy"
-	/** From here on: machine code only. This one compares unsigned integers. */
+	/** The minimum of unsigned integers. This and all following operations exist only in machine code. */
 	| "minIntegers"
 	/** Arithmetic shift by the number of bits in the lane of the second operand. */
 	| "shiftRight"
@@ -47,46 +47,44 @@ export type Operation =
 	| "swapNeighbours"
 	/** (b[L - 1], a[0], ..., a[L - 2]) */
 	| "shiftLanes"
-	/** Vectors of 4 lanes only: (a[2], a[3], b[0], b[1]). */
+	/** (a[2], a[3], b[0], b[1]). This and the next five operations need L = 4. */
 	| "innerHalves"
-	/** Vectors of 4 lanes only: (a[1], b[0], a[3], b[2]). */
+	/** (a[1], b[0], a[3], b[2]). */
 	| "innerNeighbours"
-	/** Vectors of 4 lanes only: (a[0], a[0], a[2], a[2]) and (a[1], a[1], a[3], a[3]). */
+	/** (a[0], a[0], a[2], a[2]) and (a[1], a[1], a[3], a[3]). */
 	| "evenLanes"
 	| "oddLanes"
-	/** Vectors of 4 lanes only: (a[0], a[1], a[3], a[2]). */
+	/** (a[0], a[1], a[3], a[2]). */
 	| "swapUpperPair"
-	/** Vectors of 4 lanes only: (b[0], a[1], a[2], a[3]). */
+	/** (b[0], a[1], a[2], a[3]). */
 	| "replaceFirstLane"
 	/** Lane l of the result is b[a[l]]; a holds integers. */
 	| "permute";
 
-/** Operations that can be masked. "copy" has one operand. */
 export type MaskedOperation = "sub" | "addIntegers" | "subIntegers" | "copy";
 
-/**
- * `pointer` is the name of a pointer, or for machine code also the sum of two names, one of which may be scaled by 2, 4 or 8. Offsets are in bytes.
- * `operands` are all vectors and masks that the statement reads.
- */
+/** `pointer` is the name of a variable, or in machine code also the sum of two, one of which may be scaled by 2, 4 or 8. `offset` is in bytes. */
+interface Address {
+	readonly pointer: string;
+	readonly offset: number;
+}
+
+/** Whether a load copies one double into all lanes. "pair" (machine code with L = 4) copies two doubles into both halves of the vector. */
+export type Broadcast = boolean | "pair";
+
+/** `operands` are all vectors and masks that a statement reads. The last three kinds exist only in machine code. */
 export type VectorStatement =
-	/** With `broadcast` it loads one double into all lanes; with "pair", in machine code only, two doubles into both halves of a vector of 4 lanes. */
-	| {
-			readonly kind: "load";
-			readonly target: Vector;
-			readonly pointer: string;
-			readonly offset: number;
-			readonly broadcast: boolean | "pair";
-	  }
-	| { readonly kind: "store"; readonly pointer: string; readonly offset: number; readonly operands: readonly [Vector] }
-	/** Prefetches a cache line. The address may be invalid. Machine code only. */
-	| { readonly kind: "prefetch"; readonly pointer: string; readonly offset: number }
+	| (Address & { readonly kind: "load"; readonly target: Vector; readonly broadcast: Broadcast })
+	| (Address & { readonly kind: "store"; readonly operands: readonly [Vector] })
 	| { readonly kind: "operation"; readonly target: Vector; readonly operation: Operation; readonly operands: readonly Vector[] }
-	/** Loads one byte as a mask. Machine code only. */
-	| { readonly kind: "mask"; readonly target: Mask; readonly pointer: string; readonly offset: number }
-	/** The operation's result in the lanes of the mask, and `otherwise` in the others. Machine code only. */
+	/** Prefetches a cache line. The address may be invalid. */
+	| (Address & { readonly kind: "prefetch" })
+	/** Loads one byte as a mask. */
+	| (Address & { readonly kind: "mask"; readonly target: Mask })
+	/** The operands are a mask, a default vector, and those of the operation. Lanes in the mask get the operation's result, the others the default. */
 	| {
 			readonly kind: "where";
 			readonly target: Vector;
 			readonly operation: MaskedOperation;
-			readonly operands: readonly [mask: Mask, otherwise: Vector, ...operands: Vector[]];
+			readonly operands: readonly [Mask, ...Vector[]];
 	  };

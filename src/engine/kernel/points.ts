@@ -1,5 +1,7 @@
-// The possible values of T and F (kernel.ts defines them), and the order of the results of these parts of a transform.
+// The radices with which a transform can begin, and the order in which these stages leave their results. The kernel generator and the host's tables
+// must agree on both. The first stage of the FFT is a DFT of T points. A stage of odd radix F may follow; the later stages have radix 4.
 
+/** The values of T. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 
 /** Values of T that need more than 16 vector registers. They are used only with AVX-512, for a single residue. */
@@ -18,7 +20,7 @@ export function polynomialLength(coefficients: number): number {
 	return Math.min(...lengths);
 }
 
-/** The order of the bins of a DFT of T points: 0, then T/2 if T is even, then each q next to its mirror image T - q, or bit-reversed. */
+/** The order of the outputs (bins) of a DFT of T points. For 4 and 8 it is bit-reversed; otherwise 0, T/2 if T is even, and then pairs q, T - q. */
 export function binOrder(points: number): number[] {
 	if (points === 4) return [0, 2, 1, 3];
 	if (points === 8) return [0, 4, 2, 6, 1, 5, 3, 7];
@@ -28,14 +30,14 @@ export function binOrder(points: number): number[] {
 }
 
 /**
- * The angle of the root w by whose powers the odd stage multiplies a run, in units of 1 / (T F) of a turn. Any F-th root of exp(2 pi i bin / T) would do.
- * exp(2 pi i bin / (T F)) is taken, except for -1, whose root -1 is real.
+ * The odd stage splits the part of the data that belongs to a bin with the twiddles w, w^2 ..., where w can be any F-th root of exp(2 pi i bin / T).
+ * Returns k for w = exp(2 pi i k / (T F)). This is k = bin, except that the real root -1 is chosen for -1.
  */
 export function oddRoot(bin: number, points: number, oddRadix: number): number {
 	return 2 * bin === points ? (points * oddRadix) / 2 : bin;
 }
 
-/** The order of the T * F chunks of rows after the odd stage: chunk i stands for polynomials modulo y^n - exp(2 pi i chunkOrder()[i] / (T F)). */
+/** After both stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i k / (T F)), where k is element i of the result. */
 export function chunkOrder(points: number, oddRadix: number): number[] {
 	const children = oddRadix === 1 ? [0] : binOrder(oddRadix);
 	return binOrder(points).flatMap((bin) =>

@@ -1,4 +1,5 @@
-// The kernels that the build creates, with the properties of each.
+// Lists the kernels that the build creates, with the properties of each. A kernel is the generated SIMD code for squaring or for trial factoring.
+// Names that start with "native" are x86-64 machine code, the others WebAssembly; the number is the width of the vectors in bits.
 
 /** The folder with NAME.wasm, NAME.so and NAME.dll. The path is the same from the sources and from the bundled program. */
 export const KERNELS_FOLDER = new URL(/* @vite-ignore */ "../../../dist/kernels/", import.meta.url);
@@ -13,7 +14,7 @@ export interface Variant {
 	readonly independentLanes: boolean;
 }
 
-/** Kernels for one exponent. Names that start with "native" are machine code for AVX2 (256) or AVX-512 (512); the others are WebAssembly. */
+/** Kernels that square one residue. */
 export const VARIANTS = [
 	{ name: "wasm-128", lanes: 2, fusedMultiplyAdd: false, independentLanes: false },
 	{ name: "wasm-fma-128", lanes: 2, fusedMultiplyAdd: true, independentLanes: false },
@@ -22,7 +23,7 @@ export const VARIANTS = [
 	{ name: "native-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: false },
 ] as const satisfies readonly Variant[];
 
-/** Kernels for several small exponents at once. */
+/** Kernels that square residues of several small exponents at once, one in each lane. */
 export const LANE_VARIANTS = [
 	{ name: "wasm-lanes-fma-128", lanes: 2, fusedMultiplyAdd: true, independentLanes: true },
 	{ name: "wasm-lanes-fma-256", lanes: 4, fusedMultiplyAdd: true, independentLanes: true },
@@ -57,22 +58,22 @@ export function lanesOf(kernel: KernelName | LaneKernelName): number {
 }
 
 /**
- * Offsets of the parameters and result of a factoring test (generator/factor-powers.ts). The candidates are q = low + high + distance * j, where machine
- * code multiplies `high` by 2^52. The list has the doubles 2^52 + j.
+ * Offsets in bytes of the parameters and the result of a factoring kernel (generator/factor-powers.ts). The kernel gets a list of numbers j, stored as
+ * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. Machine code multiplies `high` by 2^52 first.
  */
 export const FACTOR_NUMBERS = {
 	low: 0,
 	high: 8,
 	distance: 16,
-	/** The power of 2 that is squared first, and the number of squarings. */
+	/** The power of 2 with which the squarings start, and their number. */
 	start: 24,
 	steps: 32,
 	/** A vector that contains a value near 0 if there is a factor. */
 	result: 64,
-	/** 8 bytes for each squaring: a mask of the lanes that are doubled or, for doubles, what the square is multiplied by: 1 or 2, divided by W or W^2. */
+	/** 8 bytes for each squaring, which say whether its result is doubled: a mask for machine code, a factor for WebAssembly. */
 	bits: 128,
 	length: 384,
 } as const;
 
-/** Bits in each word of a number. Machine code uses integers, WebAssembly doubles. A single word needs fewer spare bits. */
+/** Bits in a word of a candidate: in machine code, and in WebAssembly if the candidate has two words or only one. */
 export const FACTOR_WORD_BITS = { native: 52, double: 48, singleDouble: 51 } as const;

@@ -1,64 +1,60 @@
-// Loads kernels in machine code, which are shared libraries, through node:ffi.
+// Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code. compiler/ writes them as shared libraries, and node:ffi
+// calls them. A library keeps no state: the first argument of each function is the address of an array with its global variables.
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import {
-	ENTRY_PREFIXES,
-	fieldPlace,
-	FUNCTIONS,
-	GLOBALS_ROOM,
-	isAddress,
-	type Kernel,
-	PROCESSOR_CHECK,
-	SYSTEM_FUNCTIONS,
-} from "../kernel/kernel.ts";
+import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
-type Foreign = typeof import("node:ffi");
+/** A library exports each function twice, with the calling convention of each system. These are the prefixes of their names. */
+export const ENTRY_PREFIXES = { linux: "kernel_", win32: "windows_" } as const;
+/** The exported function that checks whether the processor and the operating system support the code. */
+export const PROCESSOR_CHECK = "check_processor";
+/** The globals have 8 bytes each: first the FIELDS in their order, then the kernel's own variables, and finally the SYSTEM_FUNCTIONS. */
+const GLOBAL_COUNT = 64;
+/** Indices of the globals that hold the addresses of the Windows functions with which threads wait for each other. On Linux these globals are 0. */
+export const SYSTEM_FUNCTIONS = { WaitOnAddress: 62, WakeByAddressAll: 63 } as const;
 
-/**
- * The functions of each library, with the types of their parameters after the first. That is the address of the globals, which
- * native-factor-512 does not have: it ignores the address.
- */
-const ENTRIES = {
-	"native-256": FUNCTIONS,
-	"native-512": FUNCTIONS,
-	"native-lanes-256": FUNCTIONS,
-	"native-lanes-512": FUNCTIONS,
-	"native-factor-512": { testOneWord: ["pointer", "pointer", "i32"], testTwoWords: ["pointer", "pointer", "i32"] },
-} as const satisfies Record<NativeName, Readonly<Record<string, readonly ("i32" | "pointer")[]>>>;
+/** The exported functions, with the types of their parameters after the address of the globals. */
+const TRANSFORM_SIGNATURES = {
+	iterate: ["i32", "i32"],
+	iterateTogether: ["i32", "i32"],
+	prepareMultiplier: [],
+	convolve: ["i32", "i32", "i32"],
+	settle: [],
+	loadGroup: ["i32"],
+	readGroup: ["i32"],
+} as const;
+const FACTOR_SIGNATURES = { testOneWord: ["pointer", "pointer", "i32"], testTwoWords: ["pointer", "pointer", "i32"] } as const;
+
+/** `needs` names the instructions that the processor must have, for an error message. */
+const LIBRARIES = {
+	"native-256": { signatures: TRANSFORM_SIGNATURES, needs: "AVX2 and FMA" },
+	"native-512": { signatures: TRANSFORM_SIGNATURES, needs: "AVX-512" },
+	"native-lanes-256": { signatures: TRANSFORM_SIGNATURES, needs: "AVX2 and FMA" },
+	"native-lanes-512": { signatures: TRANSFORM_SIGNATURES, needs: "AVX-512" },
+	"native-factor-512": { signatures: FACTOR_SIGNATURES, needs: "AVX-512 IFMA" },
+} as const satisfies Record<NativeName, unknown>;
 
 export type TransformName = Exclude<NativeName, "native-factor-512">;
-/** The instructions that the processor must have, as an error message names them. */
-const REQUIREMENTS: Readonly<Record<NativeName, string>> = {
-	"native-256": "AVX2 and FMA",
-	"native-lanes-256": "AVX2 and FMA",
-	"native-512": "AVX-512",
-	"native-lanes-512": "AVX-512",
-	"native-factor-512": "AVX-512 IFMA",
-};
-type NativeEntry = (globals: bigint, ...given: readonly (number | bigint)[]) => bigint;
+type Ffi = typeof import("node:ffi");
+type NativeEntry = (globals: bigint, ...args: readonly (number | bigint)[]) => bigint;
 
 interface NativeLibrary<Name extends NativeName> {
-	readonly entries: { readonly [Entry in keyof (typeof ENTRIES)[Name]]: NativeEntry };
-	/** The address of a buffer that V8 does not move. */
+	readonly entries: Readonly<Record<keyof (typeof LIBRARIES)[Name]["signatures"], NativeEntry>>;
+	/** Returns the address of a buffer. It must be one that V8 does not move. */
 	readonly addressOf: (buffer: ArrayBuffer | SharedArrayBuffer) => bigint;
-	readonly ffi: Foreign;
-	/** The functions of Windows with which threads wait for each other, by their places among the globals. */
-	readonly systemFunctions: readonly (readonly [place: number, address: bigint])[];
+	readonly ffi: Ffi;
+	readonly systemFunctions: readonly (readonly [globalIndex: number, address: bigint])[];
 }
 
 interface Refusal {
 	readonly reason: string;
 }
 
-function nativeFile(kernel: NativeName): URL {
-	return new URL(`${kernel}.${process.platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER);
-}
-
 /** Libraries stay open, because looking up their functions takes a millisecond. */
 const opened = new Map<NativeName, NativeLibrary<NativeName> | Refusal>();
 
-/** Never throws: on another processor or system, with an older Node, or under Node's permission model it returns the reason. */
+/** Never throws. If the library cannot be used, as on another processor or system, with an older Node, or under Node's permission model, it returns the reason. */
 export function openNativeLibrary<Name extends NativeName>(kernel: Name): NativeLibrary<Name> | Refusal {
 	const library = opened.get(kernel) ?? open(kernel);
 	opened.set(kernel, library);
@@ -68,23 +64,23 @@ export function openNativeLibrary<Name extends NativeName>(kernel: Name): Native
 function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
 	if ((platform !== "linux" && platform !== "win32") || arch !== "x64") return { reason: `not for ${platform} on ${arch}` };
-	const file = fileURLToPath(nativeFile(kernel));
+	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
 	if (!existsSync(file)) return { reason: `${file} is missing` };
-	const ffi = foreignFunctions();
+	const ffi = loadFfi();
 	if (ffi === undefined) return { reason: `Node ${process.versions.node} has no node:ffi` };
 	try {
 		const library = new ffi.DynamicLibrary(file);
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });
-		if (check() !== 1) return { reason: `the processor has no ${REQUIREMENTS[kernel]}` };
-		const entries = Object.entries(ENTRIES[kernel]).map(([name, given]) => {
-			return [name, library.getFunction(`${ENTRY_PREFIXES[platform]}${name}`, { return: "u64", arguments: ["pointer", ...given] })];
+		if (check() !== 1) return { reason: `the processor has no ${LIBRARIES[kernel].needs}` };
+		const entries = Object.entries(LIBRARIES[kernel].signatures).map(([name, types]) => {
+			return [name, library.getFunction(`${ENTRY_PREFIXES[platform]}${name}`, { return: "u64", arguments: ["pointer", ...types] })];
 		});
 		const system = platform === "win32" ? new ffi.DynamicLibrary("kernelbase.dll") : undefined;
 		return {
 			entries: Object.fromEntries(entries),
 			addressOf: (buffer) => ffi.getRawPointer(new Uint8Array(buffer)),
 			ffi,
-			systemFunctions: Object.entries(SYSTEM_FUNCTIONS).map(([name, place]) => [place, system?.getSymbol(name) ?? 0n]),
+			systemFunctions: Object.entries(SYSTEM_FUNCTIONS).map(([name, index]) => [index, system?.getSymbol(name) ?? 0n]),
 		};
 	} catch (error) {
 		return { reason: error instanceof Error ? error.message : String(error) };
@@ -92,12 +88,12 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 }
 
 /** Below this size huge pages gain nothing. */
-const HUGE_FROM_BYTES = 2 ** 26;
+const MIN_HUGE_PAGES_BYTES = 2 ** 26;
 const MADV_HUGEPAGE = 14;
 
 /** Asks Linux for pages of 2 MiB, because a product of polynomials uses thousands of small pages at a time. */
-function adviseHugePages(ffi: Foreign, buffer: SharedArrayBuffer): void {
-	if (process.platform !== "linux" || buffer.byteLength < HUGE_FROM_BYTES) return;
+function adviseHugePages(ffi: Ffi, buffer: SharedArrayBuffer): void {
+	if (process.platform !== "linux" || buffer.byteLength < MIN_HUGE_PAGES_BYTES) return;
 	try {
 		const advise = new ffi.DynamicLibrary("libc.so.6").getFunction("madvise", { return: "i32", arguments: ["pointer", "u64", "i32"] });
 		advise(ffi.getRawPointer(new Uint8Array(buffer)), BigInt(buffer.byteLength), MADV_HUGEPAGE);
@@ -107,7 +103,7 @@ function adviseHugePages(ffi: Foreign, buffer: SharedArrayBuffer): void {
 }
 
 /** Loads node:ffi without the warning that it is experimental, which means nothing to users of this program. */
-function foreignFunctions(): Foreign | undefined {
+function loadFfi(): Ffi | undefined {
 	const warn = Reflect.get(process, "emitWarning");
 	process.emitWarning = () => {};
 	try {
@@ -119,30 +115,30 @@ function foreignFunctions(): Foreign | undefined {
 	}
 }
 
-/** Memory has the same layout as for WebAssembly kernels. Throws if the library cannot be opened. */
+/** Creates a squaring kernel with new globals. The memory has the same layout as for WebAssembly kernels. Throws if the library cannot be opened. */
 export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Kernel {
 	const library = openNativeLibrary(name);
 	if ("reason" in library) throw new Error(`${name}: ${library.reason}`);
 	const { entries, addressOf, systemFunctions } = library;
 	adviseHugePages(library.ffi, memory);
-	const globals = new BigInt64Array(new SharedArrayBuffer(GLOBALS_ROOM * BigInt64Array.BYTES_PER_ELEMENT));
-	const own = addressOf(globals.buffer);
+	const globals = new BigInt64Array(new SharedArrayBuffer(GLOBAL_COUNT * BigInt64Array.BYTES_PER_ELEMENT));
+	const globalsAddress = addressOf(globals.buffer);
 	const memoryAddress = addressOf(memory);
-	for (const [place, address] of systemFunctions) globals[place] = address;
+	for (const [index, address] of systemFunctions) globals[index] = address;
 	return {
 		// One closure for each function: a generic one would take a third of the time of a short squaring.
 		functions: {
-			iterate: (count, operation) => void entries.iterate(own, count, operation),
-			iterateTogether: (count, operation) => void entries.iterateTogether(own, count, operation),
-			prepareMultiplier: () => void entries.prepareMultiplier(own),
-			convolve: (count, oddRadix, part) => void entries.convolve(own, count, oddRadix, part),
-			settle: () => void entries.settle(own),
-			loadGroup: (group) => void entries.loadGroup(own, group),
-			readGroup: (group) => void entries.readGroup(own, group),
+			iterate: (count, operation) => void entries.iterate(globalsAddress, count, operation),
+			iterateTogether: (count, operation) => void entries.iterateTogether(globalsAddress, count, operation),
+			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
+			convolve: (count, oddRadix, part) => void entries.convolve(globalsAddress, count, oddRadix, part),
+			settle: () => void entries.settle(globalsAddress),
+			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
+			readGroup: (group) => void entries.readGroup(globalsAddress, group),
 		},
 		// This closure also keeps the globals alive.
 		setField: (field, value) => {
-			globals[fieldPlace(field)] = BigInt(value) + (isAddress(field) ? memoryAddress : 0n);
+			globals[Object.keys(FIELDS).indexOf(field)] = BigInt(value) + (isAddress(field) ? memoryAddress : 0n);
 		},
 	};
 }

@@ -1,6 +1,7 @@
-// Creates a kernel for each thread of a transform. All of them work on the same memory.
+// Instantiates a kernel, the SIMD code that squares, from machine code or from WebAssembly. Each thread of a transform has an instance with its own
+// global variables (fields), and all instances work on the same memory.
 import { compileKernel } from "../host/flags.ts";
-import { type Field, FIELDS, type FieldValues, global, type Kernel, type KernelFunctions } from "../kernel/kernel.ts";
+import { type Field, FIELDS, type FieldValues, type Kernel, type KernelFunctions } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { nativeKernel, type TransformName } from "../native/native-library.ts";
 
@@ -22,7 +23,7 @@ function webAssemblyKernel(module: WebAssembly.Module, memory: WebAssembly.Memor
 	return {
 		functions: exports as unknown as KernelFunctions,
 		setField: (field, value) => {
-			(exports[global(field)] as WebAssembly.Global).value = value;
+			(exports[`g_${field}`] as WebAssembly.Global).value = value;
 		},
 	};
 }

@@ -1,5 +1,6 @@
-// The layout of a kernel's memory. All addresses are in bytes. Data that different threads write lies on different cache lines. Letters and terms: see
-// ../kernel/kernel.ts.
+// Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the matrices with the residues, the tables, and each
+// thread's work areas. All addresses are in bytes, and data that different threads write lies on different cache lines. Most names here are those of the
+// kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
 import {
 	columnWeightDoubles,
 	CONSTANTS,
@@ -10,31 +11,31 @@ import {
 	SUBTRACTION,
 	laneRootVectors,
 	longestWithTabledWeights,
-	MOST_BITS,
+	MAX_RAISE_BITS,
 	POLYNOMIAL,
 	POLYNOMIAL_CACHE_BYTES,
-	SHARED,
+	COUNTERS,
 } from "../kernel/kernel.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
 /** A cache line has 64 bytes, or 128 in Apple's processors. */
-const LINE = 128;
-const DOUBLE = 8;
+const CACHE_LINE_BYTES = 128;
+const DOUBLE_BYTES = 8;
 
-/** Unused bytes after each row. Without them, the same position in all rows would map to the same few cache lines. */
-const PITCH_PADDING = 128;
-const PADDED_FROM_BYTES = 8192;
+/** Unused bytes after each row. Without them, the vectors of a column would all compete for the same few cache sets. */
+const ROW_PADDING_BYTES = 128;
+const MAX_UNPADDED_BYTES = 8192;
 
 /** Size of the record that describes a product of two slots: a product of polynomials with one coefficient. */
 export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
 
-/** With several threads, each has this many segments: groups of columns with their own carries. With more than one, a delayed thread can do less. */
+/** Threads divide the columns into segments. With several segments for each thread, the others can take over work from one that is delayed. */
 const SEGMENTS_PER_THREAD = 4;
 
 export interface LayoutOptions {
 	readonly shape: Shape;
 	readonly threads: number;
-	/** Number of places for residues in the kernel's memory. Each is laid out like main. Default: 0. */
+	/** Number of residues that can be stored in addition to the current one. Default: 0. */
 	readonly slots?: number;
 	/** Number of coefficients of the longest polynomials that are multiplied. Default: 0. */
 	readonly coefficients?: number;
@@ -47,18 +48,18 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	let end = CONSTANTS_END;
 	const allocate = (bytes: number): number => {
 		const start = end;
-		end += Math.ceil(bytes / LINE) * LINE;
+		end += Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
 		return start;
 	};
-	const rowBytes = shape.columns * 2 * shape.lanes * DOUBLE;
-	const total = shape.rows * rowBytes;
-	const pitch = rowBytes + (total > PADDED_FROM_BYTES ? PITCH_PADDING : 0);
-	const slotBytes = Math.ceil((shape.rows * pitch) / LINE) * LINE;
-	const nodeBytes = 4 * 2 * shape.lanes * DOUBLE;
+	const rowBytes = shape.columns * 2 * shape.lanes * DOUBLE_BYTES;
+	const matrixBytes = shape.rows * rowBytes;
+	const pitch = rowBytes + (matrixBytes > MAX_UNPADDED_BYTES ? ROW_PADDING_BYTES : 0);
+	const slotBytes = Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
+	const nodeBytes = 4 * 2 * shape.lanes * DOUBLE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	/**
-	 * Room for a node and its mirror node of each coefficient of two polynomials, or for as many as fit the cache. The calling thread also needs it for
-	 * whole rows, and the others only for those of products of two slots.
+	 * convolve() needs at least four nodes (16 complex vectors) for each coefficient. For the special rows it needs two whole rows for each coefficient, and
+	 * four more. Thread 0 does those of all long polynomials; the other threads only those of products of two slots, which have one coefficient.
 	 */
 	const polynomialAreaBytes = (thread: number): number =>
 		Math.max(POLYNOMIAL_CACHE_BYTES, 4 * coefficients * nodeBytes, (2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes);
@@ -67,39 +68,33 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		pitch,
 		slotBytes,
 		main: allocate(slotBytes),
-		second: allocate(slotBytes),
-		/** The slots lie directly one after another. */
+		multiplier: allocate(slotBytes),
 		slots: allocate(slots * slotBytes),
-		carries: allocate((segments + 1) * shape.rows * shape.lanes * DOUBLE),
+		carries: allocate((segments + 1) * shape.rows * shape.lanes * DOUBLE_BYTES),
 		segments,
-		shared: allocate(SHARED.bytes),
-		bits: allocate(4 * MOST_BITS),
+		counters: allocate(COUNTERS.bytes),
+		raiseBits: allocate(4 * MAX_RAISE_BITS),
 		polynomial: allocate(POLYNOMIAL.entries + coefficients * POLYNOMIAL.entryBytes),
-		polynomialRoots: allocate(2 * coefficients * DOUBLE),
+		polynomialRoots: allocate(2 * coefficients * DOUBLE_BYTES),
 		/** A record for a product of two slots, for each thread. */
 		products: allocate(multipliesPolynomials ? threads * PRODUCT_BYTES : 0),
-		tables: Object.fromEntries(Object.entries(tableSizes(shape)).map(([table, size]) => [table, allocate(size * DOUBLE)])) as Record<
-			Table,
-			number
-		>,
+		tables: mapTables(shape, (size) => allocate(size * DOUBLE_BYTES)),
 		threads: Array.from({ length: threads }, (_, thread) => ({
 			scratch: allocate(3 * rowBytes),
-			errors: allocate(shape.lanes * DOUBLE),
+			roundOff: allocate(shape.lanes * DOUBLE_BYTES),
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(thread) : 0),
-			/** Carries of residues that this thread carries alone, in one segment. */
-			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * shape.lanes * DOUBLE : 0),
+			/** Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a single segment. */
+			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * shape.lanes * DOUBLE_BYTES : 0),
 		})),
 		bytes: end,
 	};
 }
 
-export type ThreadFields = FieldValues & Pick<Layout, "products"> & Layout["threads"][number];
+/** The fields of one thread's kernel, and the further addresses that the host needs in that thread. */
+export type ThreadFields = FieldValues & { readonly products: number; readonly ownCarries: number };
 
-/**
- * Returns the fields for the first thread. Those of the others differ only in the areas of `layout.threads`. Most fields have the names of properties of
- * the shape and the layout.
- */
+/** Returns the fields for thread 0. Those of the other threads differ only in the addresses in `layout.threads`. */
 export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	const { tables, threads } = layout;
 	const [area] = threads;
@@ -110,7 +105,7 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		...layout,
 		...area,
 		...tables,
-		third: 0,
+		subtrahend: 0,
 		pairCount: rowPairs(shape).length,
 		specialRows: specialRows.length,
 		secondSpecialRow: specialRows[1] ?? 0,
@@ -119,24 +114,27 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	};
 }
 
-const INTEGER_TABLES = { specialMirrors: Int32Array, pairs: Int32Array, flags: Uint8Array } as const;
-
 type Table = keyof ReturnType<typeof tableSizes>;
 
-/** A view of each table in the kernel's memory. */
-export type TableViews = {
-	readonly [Name in Table]: Name extends keyof typeof INTEGER_TABLES ? InstanceType<(typeof INTEGER_TABLES)[Name]> : Float64Array;
-};
+export type TableViews = ReturnType<typeof viewTables>;
 
-export function viewTables(buffer: SharedArrayBuffer, shape: Shape, layout: Layout): TableViews {
-	const arrays = INTEGER_TABLES as Partial<Record<string, unknown>>;
-	const views = Object.entries(tableSizes(shape)).map(([table, size]) => {
-		const View = (arrays[table] ?? Float64Array) as Float64ArrayConstructor;
-		return [table, new View(buffer, layout.tables[table as Table], size)];
-	});
-	return Object.fromEntries(views) as TableViews;
+/** Returns a typed array for each table in the kernel's memory. All but three hold doubles. */
+export function viewTables(buffer: SharedArrayBuffer, shape: Shape, { tables }: Layout) {
+	const sizes = tableSizes(shape);
+	return {
+		...mapTables(shape, (size, table) => new Float64Array(buffer, tables[table], size)),
+		specialMirrors: new Int32Array(buffer, tables.specialMirrors, sizes.specialMirrors),
+		pairs: new Int32Array(buffer, tables.pairs, sizes.pairs),
+		flags: new Uint8Array(buffer, tables.flags, sizes.flags),
+	};
 }
 
+function mapTables<T>(shape: Shape, create: (size: number, table: Table) => T): Record<Table, T> {
+	const entries = Object.entries(tableSizes(shape)).map(([table, size]) => [table, create(size, table as Table)]);
+	return Object.fromEntries(entries);
+}
+
+/** The number of elements in each table. The layout reserves 8 bytes for each. */
 function tableSizes(shape: Shape) {
 	const { lanes, points, oddRadix, columnStages, rowStages, rows, columns } = shape;
 	return {

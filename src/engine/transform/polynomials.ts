@@ -1,26 +1,26 @@
-// Multiplies polynomials whose coefficients are residues in slots, for the second stage of P-1. This module has the tables for the transform over
-// the coefficients, and divides the work into items for the threads. See docs/ARITHMETIC.md, section 10.
+// The host's part in multiplying polynomials whose coefficients are residues modulo 2^p - 1, which stage 2 of P-1 factoring needs (docs/ARITHMETIC.md,
+// section 10). Each coefficient is stored in a slot of the kernel's memory, and the kernel multiplies the polynomials with an FFT over the coefficients.
+// This file computes the tables for that FFT, and runs the work items into which transform.ts divides a product for its threads.
 import { CONVOLVE_PARTS, type Kernel, POLYNOMIAL } from "../kernel/kernel.ts";
 import { binOrder, ODD_RADICES } from "../kernel/points.ts";
 import { PRODUCT_BYTES, type ThreadFields } from "./layout.ts";
 import { root } from "./roots.ts";
 
 /**
- * Operations for doItem(), in addition to those of a kernel. An item of `convolve` is a range of points, one of `carry` a coefficient of the result, and
- * one of `multiplySlots` a product of two slots.
+ * The kinds of work items. An item of `convolve` is one part of the product, one of `carry` completes one coefficient of the result, and one of
+ * `multiplySlots` is a whole product of two slots. The numbers are negative, to differ from the kernel's OPERATION.
  */
 export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
 
-/**
- * What several threads do together. count: the iterations of a kernel's operation, or the coefficients of a polynomial. `second` and `third` are the
- * kernel's fields of these names.
- */
-export type Order = readonly [operation: number, count: number, second: number, third: number];
+/** What all threads are told to do. `count` is the number of iterations or, for polynomials, of coefficients. The last two are fields of the kernel. */
+export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
-/** Does one item of an operation on polynomials, in the thread's own areas of the memory. */
-export function doItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArrayBuffer, [operation, count]: Order, item: number): void {
+/** Runs one work item with this thread's kernel. `fields` are the usual values of the kernel's global variables. */
+export function runPolynomialItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArrayBuffer, command: Command, item: number): void {
+	const [operation, count] = command;
 	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, oddRadixOf(count), item);
 	const isCarry = operation === POLYNOMIAL_OPERATION.carry;
+	// The result's slot is in entry `item` of the polynomials' record, or in the only entry of the record of product `item`.
 	const record = isCarry ? fields.polynomial + item * POLYNOMIAL.entryBytes : fields.products + item * PRODUCT_BYTES;
 	const [slot = -1] = new Int32Array(buffer, record + POLYNOMIAL.entries + POLYNOMIAL.result, 1);
 	if (slot < 0) return;
@@ -29,33 +29,32 @@ export function doItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArray
 		for (let part = 0; part < CONVOLVE_PARTS; part++) kernel.functions.convolve(1, 1, part);
 		kernel.setField("polynomial", fields.polynomial);
 	}
-	// The slot has a complete transform, without a carry. settle() makes it a residue, and prepareMultiplier() transforms it for the next product.
+	// The slot now holds the transform of a product. settle() transforms it back and carries, and prepareMultiplier() transforms it for the next product.
 	const address = fields.slots + slot * fields.slotBytes;
 	kernel.setField("carries", fields.ownCarries);
 	kernel.setField("segments", 1);
 	kernel.setField("main", address);
 	kernel.functions.settle();
 	for (const field of ["carries", "segments", "main"] as const) kernel.setField(field, fields[field]);
-	kernel.setField("second", address);
+	kernel.setField("multiplier", address);
 	kernel.functions.prepareMultiplier();
-	kernel.setField("second", fields.second);
 }
 
-/** Returns 1 if the transform of a polynomial with this length has no odd stage. */
+/** A length is a power of 4 times 1, 3, 5 or 7. Returns this factor. */
 function oddRadixOf(length: number): number {
 	return ODD_RADICES.find((radix) => length % radix === 0) ?? 1;
 }
 
 export interface PolynomialTables {
-	/** The roots of unity w, w^2 ... of each node, stage by stage, as cosine and sine. */
+	/** The twiddles w, w^2 ... of each sub-FFT (node), stage by stage, as cosine and sine. */
 	readonly roots: Float64Array;
-	/** For each point, the index of the point with the conjugate root. */
+	/** For each output of the FFT, the index of the output with the conjugate root. */
 	readonly mirrors: readonly number[];
 }
 
 export function polynomialTables(length: number): PolynomialTables {
 	const roots: number[] = [];
-	// A node with this angle stands for the polynomials modulo y^n - exp(2 pi i angle / nodes).
+	// The nodes of the current stage. Each is a polynomial modulo y^n - exp(2 pi i angle / nodes), and a stage splits it into `radix` new ones.
 	let angles = [0];
 	for (let radix = oddRadixOf(length); angles.length < length; radix = 4) {
 		const nodes = angles.length;
@@ -63,6 +62,6 @@ export function polynomialTables(length: number): PolynomialTables {
 		for (const angle of angles) for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
 		angles = angles.flatMap((angle) => binOrder(radix).map((bin) => angle + bin * nodes));
 	}
-	const places = new Map(angles.map((angle, place) => [angle, place]));
-	return { roots: Float64Array.from(roots), mirrors: angles.map((angle) => places.get((length - angle) % length) ?? 0) };
+	const indexOfAngle = new Map(angles.map((angle, index) => [angle, index]));
+	return { roots: Float64Array.from(roots), mirrors: angles.map((angle) => indexOfAngle.get((length - angle) % length) ?? 0) };
 }

@@ -1,25 +1,35 @@
-// The possible shapes of a transform: N = 2 * T * F * 4^columnStages * L * 4^rowStages words, arranged in R rows of CL vectors and processed in
-// groups of W columns. ../kernel/kernel.ts defines the letters, and docs/ARITHMETIC.md, section 2, explains the transform. squaring/tune.ts measures which
-// shape is the fastest.
+// Lists the ways in which an FFT of a given length can be divided into stages: its shapes. squaring/tune.ts measures which one is the fastest.
+//
+// The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with L lanes. The stages along its columns are a DFT of T
+// points, an optional stage of odd radix F, and `columnStages` stages of radix 4. The rows then have one stage across the lanes and `rowStages` stages of
+// radix 4. So N = 2 * rows * L * columns, with rows = T * F * 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
 import { chunkOrder, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
-import { type FieldValues, isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
+import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 
-type KernelFields = "points" | "oddRadix" | "chunks" | "rows" | "columns" | "columnStages" | "rowStages" | "groupColumns" | "groups";
-
-/** A shape. FIELDS in kernel.ts explains the fields that are taken from there. */
-export interface Shape extends Pick<FieldValues, KernelFields> {
+export interface Shape {
+	/** T and F, which is 1 without an odd stage. Their product is the number of chunks: the blocks of rows that these two stages produce. */
+	readonly points: number;
+	readonly oddRadix: number;
+	readonly chunks: number;
+	readonly columnStages: number;
+	readonly rowStages: number;
+	readonly rows: number;
+	readonly columns: number;
+	/** The stages along the columns work on a group of this many columns at a time, which should fit the cache. */
+	readonly groupColumns: number;
+	readonly groups: number;
 	/** N, the number of words of the residue. */
 	readonly length: number;
 	/** L, the number of doubles in a vector. */
 	readonly lanes: number;
 	/** Whether each lane holds a different residue. */
 	readonly independentLanes: boolean;
-	/** The number of lanes in a vector that belong to the same residue. */
+	/** The number of lanes in a vector that belong to the same residue: 1 with independent lanes, otherwise L. */
 	readonly ownLanes: number;
 }
 
 /** The useful pairs of T and F. All others were slower in measurements than these, or than the same length without F. */
-const BASES: readonly (readonly [points: number, oddRadix: number])[] = [
+const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 	...POINT_COUNTS.map((points) => [points, 1] as const),
 	[3, 3],
 	[6, 3],
@@ -31,16 +41,16 @@ const BASES: readonly (readonly [points: number, oddRadix: number])[] = [
 	[10, 5],
 ];
 
-/** Pairs that are useful only with vectors of up to 4 lanes: their 16 registers do not suffice for T = 14. */
-const NARROW_BASES: typeof BASES = [[8, 7]];
+/** A pair that is useful only with vectors of up to 4 lanes, whose 16 registers are too few for T = 14. */
+const NARROW_RADIX_PAIRS: typeof RADIX_PAIRS = [[8, 7]];
 
 /** Returns all shapes for this length that may be the fastest. */
 export function shapesFor(length: number, lanes: number, independentLanes = false): Shape[] {
 	const shapes: Shape[] = [];
 	const ownLanes = independentLanes ? 1 : lanes;
 	const wide = isWide(lanes) && !independentLanes ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
-	const narrow = isWide(lanes) || independentLanes ? [] : NARROW_BASES;
-	for (const [points, oddRadix] of [...wide, ...BASES, ...narrow]) {
+	const narrow = isWide(lanes) || independentLanes ? [] : NARROW_RADIX_PAIRS;
+	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...narrow]) {
 		const chunks = points * oddRadix;
 		const stages = Math.log2(length / 2 / chunks / ownLanes) / 2;
 		if (!Number.isInteger(stages) || stages < 1) continue;
@@ -48,9 +58,9 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 			const rowStages = stages - columnStages;
 			const rows = chunks * 4 ** columnStages;
 			const columns = 4 ** rowStages;
-			const cut = { length, points, oddRadix, columnStages, rowStages, lanes, independentLanes, ownLanes, chunks, rows, columns };
+			const common = { length, points, oddRadix, columnStages, rowStages, lanes, independentLanes, ownLanes, chunks, rows, columns };
 			for (let groupColumns = columns; groupColumns >= Math.min(columns, NARROW_GROUP_COLUMNS); groupColumns /= 2) {
-				shapes.push({ ...cut, groupColumns, groups: columns / groupColumns });
+				shapes.push({ ...common, groupColumns, groups: columns / groupColumns });
 			}
 		}
 	}
@@ -67,19 +77,18 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 /** The longest transform in words. */
 export const LONGEST = 2 ** 24;
 
-/** The shortest useful length for each odd part (1, 3, 5, 7, 9, 15, 21 and 25). Shorter ones take as long as the next longer length. */
+/** Lengths are powers of 2 times 1, 3, 5, 7, 9, 15, 21 or 25. These are the shortest useful ones of each kind. Shorter ones are no faster than the next length. */
 const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
-/** All lengths, in rising order. WebAssembly kernels support each of them, and machine code most. */
+/** All lengths, in ascending order. WebAssembly kernels support each of them, and machine code most. */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const octaves = Math.floor(Math.log2(LONGEST / shortest));
 	return Array.from({ length: octaves + 1 }, (_, octave) => shortest * 2 ** octave);
 }).toSorted((a, b) => a - b);
 
 /**
- * Returns the rows that are squared together. The points of a row and of its mirror row have conjugate roots. The rows of chunk 0 are divided into
- * octaves (2 and 3, 4 to 7 ...), and the mirror row is at the same distance from the other end of the octave. Each other chunk has a mirror chunk, which
- * may be itself, and the mirror row is at the same distance from the other end of that.
+ * Returns the pairs of rows whose points have conjugate roots; the kernel must square such a row and its "mirror" together. In chunk 0, each octave of
+ * rows (2-3, 4-7, 8-15 ...) is its own mirror in reverse order. Every other chunk has a mirror chunk, possibly itself, with the mirror rows in reverse order.
  */
 export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])[] {
 	const { chunks } = shape;
@@ -98,7 +107,7 @@ export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])
 	return pairs;
 }
 
-/** Returns the rows that are their own mirror rows: row 0 (zeta = 1) and, if R is even, one with zeta = -1. */
+/** Returns the special rows, which are their own mirrors: row 0, with the root 1, and if the number of rows is even, the row with the root -1. */
 export function specialRowsOf(shape: Shape): readonly number[] {
 	if (shape.rows % 2 !== 0) return [0];
 	return [0, shape.columnStages > 0 ? 1 : chunkOrder(shape.points, shape.oddRadix).indexOf(shape.chunks / 2)];

@@ -1,32 +1,33 @@
-// Fills the tables for the carry: constants, and the weights and flags of the words (Crandall and Fagin 1994; docs/ARITHMETIC.md, sections 1 and 3).
+// Fills the tables that a kernel needs for the carry: constants, and the weights and flags of the words. FIELDS in ../kernel/kernel.ts describes each table.
 //
-// Word j has the weight 2^(s(j) / N), where s(j) = N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than small words,
-// if s(j) < p mod N. The first word of a row and the first word of a column give the factors of a weight: if s(row) + s(column) reaches N, their
-// product reaches 2 and must be halved. Such a weight "overflows". Letters and terms: see ../kernel/kernel.ts.
+// In the weighted transform of Crandall and Fagin (1994; docs/ARITHMETIC.md, sections 1 and 3), a number of p bits is cut into N words. Word j has the
+// weight 2^(s(j) / N), where s(j) = N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than the others, if s(j) < p mod N.
+//
+// To keep the tables small, j is split into the first word of its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N,
+// and the weight is the product of a row's and a column's weight. If that sum reaches N, the weight "overflows": the product must be halved.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables, isWide } from "../kernel/kernel.ts";
 import type { TableViews } from "./layout.ts";
 import type { Shape } from "./shape.ts";
 
-/** exponents: one exponent, or one for each lane. */
+/** `exponents` has one p, or one for each lane if the lanes hold separate residues. */
 export function fillCarryTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	fillConstants(views.constants, shape);
-	const exponentOfLanes = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
-	fillFlagTables(views.flagTables, shape, exponentOfLanes);
-	exponentOfLanes.forEach((exponent, lane) => {
-		fillFlags(views.flags, shape, exponent, lane);
-		fillWeights(views, shape, exponent, lane);
-		if (views.wordWeights.length > 0) fillWordWeights(views.wordWeights, shape, exponent, lane);
+	const laneExponents = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
+	fillFlagTables(views.flagTables, shape, laneExponents);
+	laneExponents.forEach((exponent, lane) => {
+		fillWords(views, shape, exponent, lane);
+		fillWeightFactors(views, shape, exponent, lane);
 	});
 }
 
 function fillConstants(view: Float64Array, { lanes, rows, columns, ownLanes, points }: Shape): void {
 	view[CONSTANTS.magic] = 1.5 * 2 ** 52;
 	view[CONSTANTS.readScale] = columns * ownLanes;
-	view.set([1, 3], CONSTANTS.times);
-	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.lanes + lane * (lanes + 1)] = 1;
-	// All stages but the DFT of T points, which is still to come where these are used, have multiplied the numbers by their radix.
+	view.set([1, 3], CONSTANTS.oneAndThree);
+	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.unitVectors + lane * (lanes + 1)] = 1;
+	// Lucas-Lehmer subtracts 2 before the last inverse stage, of radix `points`. By then all other stages have multiplied the data by their radices.
 	const scale = (columns * ownLanes * rows) / points;
-	for (let bit = 0; bit < 24; bit++) view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.bits + 4 * bit);
+	for (let bit = 0; bit < 24; bit++) view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
 	const integers = new BigInt64Array(view.buffer, view.byteOffset, CONSTANTS.length);
 	integers[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
 	if (isWide(lanes)) {
@@ -36,8 +37,8 @@ function fillConstants(view: Float64Array, { lanes, rows, columns, ownLanes, poi
 }
 
 /**
- * For each pattern of lanes: the value that adds 1 to the binary exponents of these lanes' doubles, and the lanes' inverse and direct bases 2^bits,
- * where the words of these lanes are big.
+ * A flag byte has a bit for each lane. For each such pattern, this stores a vector of integers that add 1 to the exponents of the doubles in the flagged
+ * lanes (for overflows), and the vectors 2^-b and 2^b, where b is the bits of a big word in the flagged lanes and of a small one in the others.
  */
 function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents: readonly number[]): void {
 	const { patterns, overflow, bases } = flagTables(lanes);
@@ -53,35 +54,43 @@ function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents:
 	}
 }
 
-/** Sets the bits of a lane in the two flags of each word: whether its weight overflows, and whether it is big. */
-function fillFlags(view: Uint8Array, shape: Shape, exponent: number, lane: number): void {
+/** Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is big. Short transforms also store each word's weight. */
+function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns } = shape;
-	const flag = 2 ** lane * (isWide(lanes) ? 1 : FLAG_STEP);
-	const ofColumns = Array.from({ length: 2 * columns }, (_, word) => weightNumerator(exponent, length, word));
+	const laneBit = 2 ** lane * (isWide(lanes) ? 1 : FLAG_STEP);
+	const columnNumerators = Array.from({ length: 2 * columns }, (_, word) => weightNumerator(exponent, length, word));
 	for (let row = 0; row < rows; row++) {
-		const ofRow = weightNumerator(exponent, length, firstWord(shape, row, lane));
+		const rowNumerator = weightNumerator(exponent, length, firstWord(shape, row, lane));
 		for (let column = 0; column < columns; column++) {
-			const place = carryPlace(shape, row, column) * FLAG_BYTES;
+			const vector = carryIndex(shape, row, column);
+			// A column has an even word (part 0) and an odd one.
 			for (let part = 0; part < 2; part++) {
-				const sum = ofRow + (ofColumns[2 * column + part] ?? 0);
+				const sum = rowNumerator + (columnNumerators[2 * column + part] ?? 0);
 				const overflow = sum >= length ? 1 : 0;
-				const big = sum - overflow * length < exponent % length ? 1 : 0;
-				view[place + 2 * part] = (view[place + 2 * part] ?? 0) + overflow * flag;
-				view[place + 2 * part + 1] = (view[place + 2 * part + 1] ?? 0) + big * flag;
+				const numerator = sum - overflow * length;
+				const big = numerator < exponent % length ? 1 : 0;
+				const flag = vector * FLAG_BYTES + 2 * part;
+				flags[flag] = (flags[flag] ?? 0) + overflow * laneBit;
+				flags[flag + 1] = (flags[flag + 1] ?? 0) + big * laneBit;
+				if (wordWeights.length === 0) continue;
+				const weight = 2 ** (numerator / length);
+				const index = (vector * 4 + 2 * part) * lanes + lane;
+				wordWeights[index] = weight;
+				wordWeights[index + lanes] = 1 / weight / (length / 2);
 			}
 		}
 	}
 }
 
-/** The weight of word firstWord(row, lane) + 2 * column + part is the product of a weight for (row, lane) and one for (column, part). */
-function fillWeights(views: TableViews, shape: Shape, exponent: number, lane: number): void {
+/** Sets the rows' and the columns' weights with their inverses. The columns' inverses also undo the factor N / 2 that the FFT and its inverse leave. */
+function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns, points } = shape;
-	const runRows = rows / points;
+	const bandRows = rows / points;
 	for (let row = 0; row < rows; row++) {
 		const weight = weightOf(exponent, length, firstWord(shape, row, lane));
-		const place = ((row % runRows) * points + Math.floor(row / runRows)) * 2 * lanes + lane;
-		views.rowWeights[place] = weight;
-		views.rowWeights[place + lanes] = 1 / weight;
+		const index = ((row % bandRows) * points + Math.floor(row / bandRows)) * 2 * lanes + lane;
+		views.rowWeights[index] = weight;
+		views.rowWeights[index + lanes] = 1 / weight;
 	}
 	if (lane > 0 && !shape.independentLanes) return;
 	const stride = columnWeightDoubles(shape) / 4;
@@ -89,21 +98,6 @@ function fillWeights(views: TableViews, shape: Shape, exponent: number, lane: nu
 		const weight = weightOf(exponent, length, word);
 		views.columnWeights[2 * word * stride + lane] = weight;
 		views.columnWeights[(2 * word + 1) * stride + lane] = 1 / weight / (length / 2);
-	}
-}
-
-/** Short transforms have a table with the weights of all words. */
-function fillWordWeights(view: Float64Array, shape: Shape, exponent: number, lane: number): void {
-	const { lanes, length, rows, columns } = shape;
-	for (let row = 0; row < rows; row++) {
-		for (let column = 0; column < columns; column++) {
-			for (let part = 0; part < 2; part++) {
-				const weight = weightOf(exponent, length, firstWord(shape, row, lane) + 2 * column + part);
-				const place = (carryPlace(shape, row, column) * 4 + 2 * part) * lanes + lane;
-				view[place] = weight;
-				view[place + lanes] = 1 / weight / (length / 2);
-			}
-		}
 	}
 }
 
@@ -122,9 +116,9 @@ function firstWord(shape: Shape, row: number, lane: number): number {
 	return 2 * (row * shape.ownLanes + (shape.independentLanes ? 0 : lane)) * shape.columns;
 }
 
-/** The index of a vector of word pairs in the order of the carry: by group, row and column, with the T runs of rows next to each other. */
-function carryPlace({ rows, points, groupColumns }: Shape, row: number, column: number): number {
-	const runRows = rows / points;
+/** The index of a complex vector in the order of the carry: by group of columns, row within a band, column, and band. The rows form `points` bands. */
+function carryIndex({ rows, points, groupColumns }: Shape, row: number, column: number): number {
+	const bandRows = rows / points;
 	const group = Math.floor(column / groupColumns);
-	return ((group * runRows + (row % runRows)) * groupColumns + (column % groupColumns)) * points + Math.floor(row / runRows);
+	return ((group * bandRows + (row % bandRows)) * groupColumns + (column % groupColumns)) * points + Math.floor(row / bandRows);
 }

@@ -1,53 +1,56 @@
-// Converts residues between bytes and the balanced words of a transform, in linear time. Word j starts at bit ceil(p j / N). It has floor(p / N)
-// bits, or one more if `ahead` = (ceil(p j / N) - p j / N) N would become negative. The words may be any integers with an absolute value below 2^31
-// when they are converted to bytes. The result is never 2^p - 1, but 0 instead.
+// Converts a residue modulo 2^p - 1 between little-endian bytes and the N words on which the FFT works, in linear time.
+//
+// Word j starts at bit ceil(p j / N), so it has floor(p / N) bits or one more. As in Bresenham's line algorithm, a counter decides which: `surplus` is
+// N ceil(p j / N) - p j, and the word gets the extra bit if subtracting p mod N makes it negative. Words are balanced: if a word of b bits would be
+// 2^(b - 1) or more, 2^b is subtracted from it and 1 carried into the next. This keeps the FFT's round-off errors small.
 import { isAllOnes } from "../integers/residue-bytes.ts";
 
 /** Bytes after the residue that may be read together with the last word. Their content does not matter. */
 const SPARE_BYTES = 8;
+/** Bytes are written in units of 16 bits. */
 const UNIT_BITS = 16;
-const UNIT = 2 ** UNIT_BITS;
+const UNIT_BASE = 2 ** UNIT_BITS;
 /** A table of 2^i, because the operator ** would take longer than the rest of the conversion. */
 const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
 
-/** Returns words in [-2^(bits-1), 2^(bits-1)); the first may be larger by 1. The residue, below 2^p - 1, has at most ceil(p / 8) bytes. */
+/** Returns balanced words; the first also gets the carry out of the last. The residue must be below 2^p - 1 and have at most ceil(p / 8) bytes. */
 export function wordsOfBytes(residue: Uint8Array, exponent: number, length: number): Int32Array {
-	const used = residue.length;
-	const bytes = withSpare(residue, exponent);
+	const usedBytes = residue.length;
+	const bytes = withSpareBytes(residue, exponent);
 	const view = new DataView(bytes.buffer, bytes.byteOffset);
 	const words = new Int32Array(length);
-	const small = Math.floor(exponent / length);
-	const step = exponent % length;
-	let ahead = 0;
-	let place = 0;
+	const smallBits = Math.floor(exponent / length);
+	const remainder = exponent % length;
+	let surplus = 0;
+	let bitIndex = 0;
 	let carry = 0;
 	for (let word = 0; word < length; word++) {
 		// All remaining words are zero.
-		if (carry === 0 && place >= 8 * used) break;
-		ahead -= step;
-		let bits = small;
-		if (ahead < 0) {
-			ahead += length;
+		if (carry === 0 && bitIndex >= 8 * usedBytes) break;
+		surplus -= remainder;
+		let bits = smallBits;
+		if (surplus < 0) {
+			surplus += length;
 			bits++;
 		}
-		const start = place >> 3;
+		const start = bitIndex >> 3;
 		const low = view.getUint32(start, true);
-		const shift = place & 7;
-		const size = POWERS[bits] as number;
+		const shift = bitIndex & 7;
+		const base = POWERS[bits] as number;
 		let digit: number;
-		if (bits + shift <= 32) digit = ((low >>> shift) & (size - 1)) >>> 0;
-		else digit = Math.floor((low + (bytes[start + 4] as number) * 2 ** 32) / (POWERS[shift] as number)) % size;
+		if (bits + shift <= 32) digit = ((low >>> shift) & (base - 1)) >>> 0;
+		else digit = Math.floor((low + (bytes[start + 4] as number) * 2 ** 32) / (POWERS[shift] as number)) % base;
 		digit += carry;
-		carry = digit >= size / 2 ? 1 : 0;
-		words[word] = digit - carry * size;
-		place += bits;
+		carry = digit >= base / 2 ? 1 : 0;
+		words[word] = digit - carry * base;
+		bitIndex += bits;
 	}
 	words[0] = (words[0] ?? 0) + carry;
 	return words;
 }
 
 /** Returns the same bytes if there is readable memory after them, and a copy otherwise. */
-function withSpare(residue: Uint8Array, exponent: number): Uint8Array {
+function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 	const length = Math.ceil(exponent / 8) + SPARE_BYTES;
 	if (residue.length === length - SPARE_BYTES && residue.byteOffset + length <= residue.buffer.byteLength)
 		return new Uint8Array(residue.buffer, residue.byteOffset, length);
@@ -56,50 +59,50 @@ function withSpare(residue: Uint8Array, exponent: number): Uint8Array {
 	return bytes;
 }
 
-/** Returns the residue as ceil(exponent / 8) bytes, little-endian. */
+/** Returns the residue as ceil(p / 8) bytes, with 0 instead of 2^p - 1. The words need not be balanced: any 32-bit integers will do. */
 export function bytesOf(digits: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
 	const units = new Uint16Array(Math.ceil(exponent / UNIT_BITS) + SPARE_BYTES / 2);
 	const length = digits.length;
-	const small = Math.floor(exponent / length);
-	const step = exponent % length;
-	let ahead = 0;
-	// The sum of the words so far, without the part that was already written. It may be negative.
-	let held = 0;
-	let heldBits = 0;
-	let next = 0;
+	const smallBits = Math.floor(exponent / length);
+	const remainder = exponent % length;
+	let surplus = 0;
+	// The part of the number that has been read but not yet written. It covers pendingBits bits, but may be larger than that, or negative.
+	let pending = 0;
+	let pendingBits = 0;
+	let unitCount = 0;
 	for (let word = 0; word < length; word++) {
-		held += (digits[word] as number) * (POWERS[heldBits] as number);
-		ahead -= step;
-		heldBits += small;
-		if (ahead < 0) {
-			ahead += length;
-			heldBits++;
+		pending += (digits[word] as number) * (POWERS[pendingBits] as number);
+		surplus -= remainder;
+		pendingBits += smallBits;
+		if (surplus < 0) {
+			surplus += length;
+			pendingBits++;
 		}
-		while (heldBits >= UNIT_BITS) {
-			const rest = Math.floor(held / UNIT);
-			units[next] = held - rest * UNIT;
-			next++;
-			held = rest;
-			heldBits -= UNIT_BITS;
+		while (pendingBits >= UNIT_BITS) {
+			const rest = Math.floor(pending / UNIT_BASE);
+			units[unitCount] = pending - rest * UNIT_BASE;
+			unitCount++;
+			pending = rest;
+			pendingBits -= UNIT_BITS;
 		}
 	}
-	const top = POWERS[heldBits] as number;
-	let carry = Math.floor(held / top);
-	units[next] = held - carry * top;
-	while (carry !== 0) carry = carryRound(units.subarray(0, next + 1), top, carry);
+	const topLimit = POWERS[pendingBits] as number;
+	let carry = Math.floor(pending / topLimit);
+	units[unitCount] = pending - carry * topLimit;
+	while (carry !== 0) carry = wrapCarry(units.subarray(0, unitCount + 1), topLimit, carry);
 	const bytes = new Uint8Array(units.buffer, 0, Math.ceil(exponent / 8));
 	return isAllOnes(bytes, exponent) ? bytes.fill(0) : bytes;
 }
 
-/** Adds the carry from the last bit to the first, because 2^p = 1. top: the limit of the last unit. Returns the new carry. */
-function carryRound(units: Uint16Array, top: number, carryIn: number): number {
+/** Adds the carry out of bit p - 1 to bit 0, because 2^p = 1. The last unit must stay below topLimit. Returns the new carry out of it. */
+function wrapCarry(units: Uint16Array, topLimit: number, carryIn: number): number {
 	let carry = carryIn;
 	const last = units.length - 1;
 	for (let i = 0; i <= last && carry !== 0; i++) {
-		const size = i === last ? top : UNIT;
+		const base = i === last ? topLimit : UNIT_BASE;
 		const sum = (units[i] as number) + carry;
-		carry = Math.floor(sum / size);
-		units[i] = sum - carry * size;
+		carry = Math.floor(sum / base);
+		units[i] = sum - carry * base;
 	}
 	return carry;
 }

@@ -1,4 +1,4 @@
-// Compares whole residues of every kernel with those of BigInt: for every T, in every shape of a transform, with one thread and with several.
+// Compares whole residues of every kernel with those of BigInt: for every radix of the first stage, in every shape of a transform, with one thread and with several.
 import { setFlagsFromString } from "node:v8";
 import { expect, test } from "vitest";
 import { REVECTORIZE_FLAG } from "../../../src/engine/host/flags.ts";
@@ -19,7 +19,7 @@ const LONGER = [2048, 2304, 2560, 4608, 5376, 6144, 7168, 12_800, 16_384];
 const laneVariants = LANE_VARIANTS.filter(({ name }) => canOpen(name));
 
 for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name))) {
-	test(`${name}: squares, subtracts 2 under a shift, multiplies, at every length up to ${LONGEST_OF_ALL_SHAPES} in every shape`, () => {
+	test(`${name}: squares, does shifted Lucas-Lehmer steps, and multiplies, at every length up to ${LONGEST_OF_ALL_SHAPES} in every shape`, () => {
 		const seed = Date.now();
 		const random = seeded(seed);
 		for (let length = 96; length <= LONGEST_OF_ALL_SHAPES; length += 32) {
@@ -27,7 +27,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 
-	test(`${name}: longer transforms, in wide groups and narrow ones`, () => {
+	test(`${name}: does the same for longer transforms, with wide and narrow groups of columns`, () => {
 		const seed = Date.now();
 		const random = seeded(seed);
 		for (const length of LONGER) {
@@ -136,8 +136,8 @@ function checkAgainstBigInt(kernel: KernelName, shape: Shape, threads: number, r
 test("constants are loaded before interleaved operations that use them", () => {
 	const e = new Emitter({ name: "native-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: false });
 	e.withHoistedConstants(() => {
-		const value = e.load("place");
-		e.byTurns([2, 3, 5].map((factor) => () => e.mul(value, e.constant(factor))));
+		const value = e.load("pointer");
+		e.interleave([2, 3, 5].map((factor) => () => e.mul(value, e.constant(factor))));
 	});
 	const defined = new Set<string>();
 	for (const item of e.description().items) {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { allocate, type Place, type ScalarCode, Slots } from "../../../src/engine/native/compiler/allocator.ts";
+import { allocate, type Location, type ScalarCode, Slots } from "../../../src/engine/native/compiler/allocator.ts";
 import { Assembler, AVX2, AVX512, type Memory, type Operand, type VectorSet } from "../../../src/engine/native/compiler/assembler.ts";
 import type { Step } from "../../../src/engine/native/compiler/block.ts";
 import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
@@ -30,14 +30,14 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 		for (let round = 0; round < 400; round++) {
 			const code = randomCode(random, 10 + Math.floor(random() * 90), lanes);
 			const count = 4 + Math.floor(random() * 10);
-			const surroundings = {
+			const storage = {
 				registers: Array.from({ length: count }, (_, i) => i),
 				masks: Array.from({ length: 1 + Math.floor(random() * 6) }, (_, i) => i + 1),
 				homes: new Map(),
 				slots: new Slots(),
 			};
 			const machine = new Interpreter(code, vectors, count);
-			allocate(code.statements.map(withPointer), surroundings, machine, machine);
+			allocate(code.statements.map(withPointer), storage, machine, machine);
 			expect(unsigned(machine.out), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
 		}
 	});
@@ -98,7 +98,7 @@ class Interpreter extends Assembler implements ScalarCode {
 	readonly #registers: readonly number[][];
 	readonly #masks = new Map<number, number>();
 	readonly #slots = new Map<number, readonly number[]>();
-	readonly #places = new Map<Operand, Place>();
+	readonly #places = new Map<Operand, Location>();
 
 	constructor(code: RandomCode, vectors: VectorSet, registers: number) {
 		super(vectors);
@@ -111,7 +111,7 @@ class Interpreter extends Assembler implements ScalarCode {
 		return this.vectors.bytes / 8;
 	}
 
-	memory(place: Place): Memory {
+	memory(place: Location): Memory {
 		const memory = { base: 0, displacement: 0 };
 		this.#places.set(memory, place);
 		return memory;

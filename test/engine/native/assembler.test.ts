@@ -3,7 +3,7 @@ import { Decoder, DecoderOptions } from "iced-x86";
 import { expect, it } from "vitest";
 import { Assembler, AVX2, AVX512, type Condition, Label, r9 } from "../../../src/engine/native/compiler/assembler.ts";
 
-it("finds the way to labels, before and behind", () => {
+it("resolves forward and backward references to labels", () => {
 	const x = new Assembler(AVX512);
 	const [start, end] = [new Label(), new Label()];
 	x.bind(start);
@@ -27,7 +27,7 @@ it("finds the way to labels, before and behind", () => {
 	expect(instructions.slice(jumps).map(({ ipRelMemoryAddress }) => Number(ipRelMemoryAddress) - data)).toEqual([16, 8, 24]);
 });
 
-it("refuses what a vector set does not have", () => {
+it("rejects instructions that the vector instruction set does not have", () => {
 	const x = new Assembler(AVX2);
 	const place = { base: r9, displacement: 8 };
 	expect(() => x.vector("permute", 1, 2, 3)).toThrow("VEX_Vpermpd");

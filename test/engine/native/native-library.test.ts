@@ -44,7 +44,7 @@ describe.skipIf(!isLinux)("the library", () => {
 		expect(openWith(["--no-experimental-ffi"]).out).toContain("has no node:ffi");
 	});
 
-	it.skipIf("reason" in library)("is nowhere both writable and executable", () => {
+	it.skipIf("reason" in library)("has no page that is both writable and executable", () => {
 		const maps = readFileSync("/proc/self/maps", "utf8").split("\n");
 		const rights = maps.filter((line) => line.endsWith("/native-256.so")).map((line) => line.split(" ")[1] ?? "");
 		expect(rights.some((each) => each.includes("x"))).toBe(true);

@@ -2,7 +2,7 @@
 import type { MaskedOperation, Operation, VectorStatement } from "../../../src/engine/kernel/description.ts";
 
 /** Bits that results may have. */
-const MOST_BITS = 50;
+const MAX_RAISE_BITS = 50;
 const INPUT_BITS = 3;
 
 const TWO: readonly Operation[] = ["add", "sub", "max", "mul"];
@@ -83,7 +83,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		if (kind < 5) {
 			const name = pick(TWO);
 			const bits = name === "mul" ? a.bits + b.bits : Math.max(a.bits, b.bits) + 1;
-			if (bits > MOST_BITS) return;
+			if (bits > MAX_RAISE_BITS) return;
 			const compute = {
 				add: (x: number, y: number) => x + y,
 				sub: (x: number, y: number) => x - y,
@@ -95,7 +95,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 				byLane((lane) => compute[name as keyof typeof compute](a.lanes[lane] ?? 0, b.lanes[lane] ?? 0)),
 			);
 		} else if (kind < 8) {
-			if (Math.max(a.bits + b.bits, c.bits) + 1 > MOST_BITS) return;
+			if (Math.max(a.bits + b.bits, c.bits) + 1 > MAX_RAISE_BITS) return;
 			const sign = below(2) === 0 ? 1 : -1;
 			define(
 				(target) => ({
@@ -116,7 +116,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		if (masks.length === 0) return;
 		const chosen = pick(masks);
 		const name: MaskedOperation = pick(["sub", "copy"]);
-		if (Math.max(a.bits, b.bits) + 1 > MOST_BITS) return;
+		if (Math.max(a.bits, b.bits) + 1 > MAX_RAISE_BITS) return;
 		const compute = (lane: number) => (name === "sub" ? (a.lanes[lane] ?? 0) - (b.lanes[lane] ?? 0) : (a.lanes[lane] ?? 0));
 		define(
 			(target) => ({

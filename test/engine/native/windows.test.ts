@@ -42,7 +42,7 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		const x = new Assembler(vectors);
 		x.data(bytes);
 		const entry = new Label();
-		entry.place = functions.find(({ name }) => name === "windows_run")?.offset;
+		entry.offset = functions.find(({ name }) => name === "windows_run")?.offset;
 		// Its arguments are the globals and a record. It loads ten vectors and two integers from the record into registers, calls the entry, and writes
 		// the registers to the record behind them.
 		const caller = { name: "caller", offset: x.length };
@@ -63,7 +63,7 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		x.arithmetic("add", rsp, { value: 40 });
 		for (const register of [rdi, rbx]) x.pop(register);
 		x.mov(rax, rax);
-		x.put(Code.Retnq);
+		x.emit(Code.Retnq);
 
 		const file = join(folder, "caller.so");
 		writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));

@@ -7,16 +7,16 @@ import { polynomialTables } from "../../../src/engine/transform/polynomials.ts";
 import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 
-const BITS_A_WORD = 16;
+const BITS_PER_WORD = 16;
 /** These lengths have every T, odd radices, rows with one stage and more, and shapes with and without column stages. */
 const WORDS = [256, 320, 384, 448, 1152, 1280, 2688];
 
 describe("products of polynomials", () => {
-	it.each(availableKernels())("and products of slots agree with BigInt for %s, in every shape, with one thread or several", (kernel) => {
+	it.each(availableKernels())("agree with BigInt for %s, as do products of slots, in every shape, with one thread or several", (kernel) => {
 		const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
 		expect(shapes.length).toBeGreaterThan(9);
 		for (const [i, shape] of shapes.entries()) {
-			const exponent = BITS_A_WORD * shape.length + 1;
+			const exponent = BITS_PER_WORD * shape.length + 1;
 			const count = [1, 3, 4, 5, 12][i % 5] ?? 1;
 			const squarer = new TransformSquarer({
 				exponent,
@@ -71,14 +71,14 @@ describe("products of polynomials", () => {
 		squarer.close();
 	});
 
-	it("have sufficient lengths, and mirror images with conjugate roots", () => {
+	it("have sufficient lengths, and each point is the mirror point of its mirror point", () => {
 		for (let coefficients = 1; coefficients < 300; coefficients++) {
 			const length = polynomialLength(coefficients);
 			expect(length).toBeGreaterThanOrEqual(coefficients);
 			expect(length).toBeLessThan(2 * coefficients + 1);
 			const { mirrors, roots } = polynomialTables(length);
 			expect(roots).toHaveLength(2 * (length - 1));
-			expect(mirrors.map((mirror) => mirrors[mirror])).toEqual(mirrors.map((_, place) => place));
+			expect(mirrors.map((mirror) => mirrors[mirror])).toEqual(mirrors.map((_, index) => index));
 		}
 	});
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { exactRoot } from "../../../src/engine/kernel/generator/exact-root.ts";
 import { root } from "../../../src/engine/transform/roots.ts";
 
-test("roots of unity are exact to the last bit but one", () => {
+test("roots of unity differ from the correctly rounded values by at most 2^-52", () => {
 	for (const denominator of [3, 7, 320, 2 ** 20 * 5]) {
 		for (let i = 0; i < 200; i++) {
 			const numerator = Math.floor((i * denominator) / 100) - denominator;

@@ -1,21 +1,24 @@
-// The sieve of the trial-factoring kernels (AssemblyScript). From the numbers k = residue + modulus * j it removes those whose q = 2kp + 1 has a
-// small prime factor. The tests of factor-powers.ts read the list of the remaining ones.
+// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form q = 2kp + 1. For a range of j, and k = residue +
+// modulus * j, it removes each q that has a small prime factor r, and lists the remaining j for the slower test whether 2^p = 1 modulo q.
+//
+// It is a sieve of Eratosthenes with one flag bit for each j: a prime r clears every r-th bit. It does so in one of three ways, depending on the size of r.
+// All data is at fixed addresses, which the constants in capitals give. ../../factoring/factor-kernel.ts calls it.
 
-/** The number of j in one call, as in factoring/factor-kernel.ts. Each has one bit, so that the flags fit into the first-level cache. */
+/** The largest number of j in one call, as in factor-kernel.ts. Their flags fit the L1 cache. */
 const SEGMENT: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
-/** The multiples of this many small primes are removed with precomputed patterns of bits. */
-const PATTERNS: i32 = 25;
-/** Each pattern is stored for this many bytes in addition to its period. */
-const CHUNK: u32 = 1024;
-const PATTERN_BYTES: i32 = 128 + CHUNK;
+/** This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits. */
+const PATTERN_COUNT: i32 = 25;
+/** Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a chunk that starts anywhere in its period. */
+const CHUNK_BYTES: u32 = 1024;
+const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
 /** Primes below this limit have many multiples, which are removed eight at a time. */
-const BY_EIGHTS_BELOW: u32 = 4096;
+const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
-/** The parameters of the tests: FACTOR_NUMBERS in ../variants.ts. The compiler places the constants of the tests at 1024. */
+/** The parameters of the test (../generator/factor-powers.ts), which is compiled into the same module. Its constants are at 1024. */
 export const NUMBERS: usize = 512;
 const PRIMES: usize = 2048;
-/** For each prime r in use, as doubles: r, 1 / r, and the numbers a and b for which r divides 2kp + 1 if j = a - b * residue modulo r. */
+/** Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. r divides q if j = root - slope * residue modulo r. */
 const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
 const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
 const ROOTS: usize = RECIPROCALS + 8 * MAX_PRIMES;
@@ -23,11 +26,11 @@ const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
 /** For each prime r in use: r, and the first j of this call that it removes. */
 const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
 const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
-/** Some multiples are slightly outside of the flags. The bytes before and after them have room for these. */
-const FLAGS: usize = PATTERN_TABLES + PATTERNS * PATTERN_BYTES + BY_EIGHTS_BELOW;
-/** The remaining candidates as doubles 2^52 + j - first. The last one is repeated, because the tests process several at a time. */
+/** The loops also clear some bits before and after the flags, so there are unused bytes on both sides. */
+const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
+/** The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes 64 at a time. */
 export const LIST: usize = FLAGS + SEGMENT / 8 + 32768;
-const REPETITIONS: i32 = 64;
+const PADDING_COUNT: i32 = 64;
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
 
 let primeCount: i32 = 0;
@@ -35,7 +38,7 @@ let usedCount: i32 = 0;
 
 /** Finds the odd primes. Must be called once before anything else. */
 export function makePrimes(): void {
-	// A byte for each number, in the area of the list.
+	// The area of the list serves as a byte for each number, which is 1 if the number is composite.
 	const end: u32 = 1 << 18;
 	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
 		if (load<u8>(LIST + n) != 0) continue;
@@ -46,25 +49,25 @@ export function makePrimes(): void {
 	}
 }
 
-/** Prepares the first `count` primes for p. Divisors of the modulus or of p cannot divide a q. Primes that could be a q are left out. */
+/** Prepares the first `count` primes for p. Divisors of the modulus or of p cannot divide a q. Primes that could themselves be a q are left out. */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;
-	memory.fill(PATTERN_TABLES, 255, PATTERNS * PATTERN_BYTES);
+	memory.fill(PATTERN_TABLES, 255, PATTERN_COUNT * PATTERN_BYTES);
 	for (let i = 0; i < count; i++) {
 		const r = load<u32>(PRIMES + 4 * i);
 		if (<u64>r >= 2 * <u64>p + 1) break;
 		if (modulus % r == 0 || p % r == 0) continue;
 		const twoP = (2 * <u64>p) % r;
 		const inverse = inverseMod((twoP * modulus) % r, r);
-		const place = 8 * usedCount;
-		store<f64>(DIVISORS + place, r);
-		store<f64>(RECIPROCALS + place, 1.0 / <f64>r);
-		store<f64>(ROOTS + place, <f64>(r - inverse));
-		store<f64>(SLOPES + place, <f64>((twoP * inverse) % r));
-		store<u32>(STARTS + place, r);
-		if (usedCount < PATTERNS) {
+		const offset = 8 * usedCount;
+		store<f64>(DIVISORS + offset, r);
+		store<f64>(RECIPROCALS + offset, 1.0 / <f64>r);
+		store<f64>(ROOTS + offset, <f64>(r - inverse));
+		store<f64>(SLOPES + offset, <f64>((twoP * inverse) % r));
+		store<u32>(STARTS + offset, r);
+		if (usedCount < PATTERN_COUNT) {
 			const pattern = PATTERN_TABLES + usedCount * PATTERN_BYTES;
-			for (let j: u32 = 0; j < 8 * PATTERN_BYTES; j += r) strike(pattern + (j >> 3), j);
+			for (let j: u32 = 0; j < 8 * PATTERN_BYTES; j += r) clearBit(pattern + (j >> 3), j);
 		}
 		usedCount++;
 	}
@@ -73,10 +76,10 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
 /** Sieves first <= j < first + length, where length <= SEGMENT. Returns the number of remaining candidates. */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
 	findStarts(residue, <f64>first);
-	layPatterns(length);
-	let i = min(PATTERNS, usedCount);
-	for (; i < usedCount && divisorAt(i) < BY_EIGHTS_BELOW; i++) strikeByEights(divisorAt(i), startAt(i), length);
-	// The last multiple may be after the flags. A loop with an almost constant length is faster than one that ends exactly.
+	applyPatterns(length);
+	let i = min(PATTERN_COUNT, usedCount);
+	for (; i < usedCount && divisorAt(i) < MAX_PRIME_BY_EIGHTS; i++) strikeByEights(divisorAt(i), startAt(i), length);
+	// Large primes clear one bit at a time. A loop with a predictable length is faster than one that ends exactly, so the last bit may be past the end.
 	let multiples: u32 = i < usedCount ? length / divisorAt(i) : 0;
 	for (; i < usedCount; i++) {
 		const r = divisorAt(i);
@@ -88,7 +91,7 @@ export function sieve(residue: u32, first: u64, length: i32): i32 {
 			j += r;
 		}
 	}
-	return gather(length);
+	return listCandidates(length);
 }
 
 function divisorAt(i: i32): u32 {
@@ -99,7 +102,7 @@ function startAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i, 4);
 }
 
-/** Computes the smallest j - first >= 0 that each prime removes. A rounding error may skip it, and a candidate too many then remains. */
+/** Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. If a rounding error skips it, one more candidate remains. */
 function findStarts(residue: u32, first: f64): void {
 	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
 		const r = v128.load(DIVISORS + at);
@@ -113,14 +116,14 @@ function findStarts(residue: u32, first: f64): void {
 }
 
 /** Sets the flags to 1 where no prime with a pattern divides the candidate. */
-function layPatterns(length: i32): void {
+function applyPatterns(length: i32): void {
 	const bytes: usize = (length + 7) >> 3;
 	memory.fill(FLAGS, 255, bytes);
-	for (let i = 0; i < min(PATTERNS, usedCount); i++) {
-		for (let done: usize = 0; done < bytes; done += CHUNK) {
+	for (let i = 0; i < min(PATTERN_COUNT, usedCount); i++) {
+		for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
 			const pattern = patternAt(i, done);
 			const flags = FLAGS + done;
-			for (let at: usize = 0; at < CHUNK; at += 16) v128.store(flags + at, v128.and(v128.load(flags + at), v128.load(pattern + at)));
+			for (let at: usize = 0; at < CHUNK_BYTES; at += 16) v128.store(flags + at, v128.and(v128.load(flags + at), v128.load(pattern + at)));
 		}
 	}
 }
@@ -133,9 +136,9 @@ function patternAt(i: i32, done: usize): usize {
 	return PATTERN_TABLES + i * PATTERN_BYTES + (((bits >> 3) + done) % r);
 }
 
-/** Removes multiples of r in groups of eight. The next eight multiples are r bytes further on, in the same bits. */
+/** Strikes out (clears) every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit positions, which depend only on r modulo 8. */
 function strikeByEights(r: u32, start: u32, length: i32): void {
-	// Starts with an earlier multiple in the lowest bit of its byte, using r * r = 1 modulo 8.
+	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8 steps, because r * r = 1 modulo 8.
 	const from = FLAGS + ((<i32>start - <i32>(r * ((start * r) & 7))) >> 3);
 	const end = FLAGS + (length >> 3) + 1;
 	switch (r & 7) {
@@ -150,36 +153,37 @@ function strikeByEights(r: u32, start: u32, length: i32): void {
 	}
 }
 
+/** m is r modulo 8. It is a constant after inlining, and so are all bit positions. */
 /* @inline */
 function strikeEights(m: i32, r: usize, from: usize, end: usize): void {
 	const s = r >> 3;
 	for (let first = from; first < end; first += r) {
 		let at = first;
-		strike(at, 0);
+		clearBit(at, 0);
 		at += s;
-		strike(at + (m >> 3), m);
+		clearBit(at + (m >> 3), m);
 		at += s;
-		strike(at + ((2 * m) >> 3), 2 * m);
+		clearBit(at + ((2 * m) >> 3), 2 * m);
 		at += s;
-		strike(at + ((3 * m) >> 3), 3 * m);
+		clearBit(at + ((3 * m) >> 3), 3 * m);
 		at += s;
-		strike(at + ((4 * m) >> 3), 4 * m);
+		clearBit(at + ((4 * m) >> 3), 4 * m);
 		at += s;
-		strike(at + ((5 * m) >> 3), 5 * m);
+		clearBit(at + ((5 * m) >> 3), 5 * m);
 		at += s;
-		strike(at + ((6 * m) >> 3), 6 * m);
+		clearBit(at + ((6 * m) >> 3), 6 * m);
 		at += s;
-		strike(at + ((7 * m) >> 3), 7 * m);
+		clearBit(at + ((7 * m) >> 3), 7 * m);
 	}
 }
 
 /* @inline */
-function strike(byte: usize, bit: i32): void {
+function clearBit(byte: usize, bit: i32): void {
 	store<u8>(byte, load<u8>(byte) & ~((<u8>1) << (<u8>(bit & 7))));
 }
 
-/** Lists the remaining candidates. It writes a constant number of entries at a time, which is faster than a loop of variable length. */
-function gather(length: i32): i32 {
+/** Lists the remaining candidates. It writes four entries at a time, which is faster; surplus ones are overwritten. */
+function listCandidates(length: i32): i32 {
 	const last = FLAGS + ((length >> 6) << 3);
 	store<u64>(last, load<u64>(last) & (((<u64>1) << (length & 63)) - 1));
 	let at = LIST;
@@ -200,15 +204,15 @@ function gather(length: i32): i32 {
 		at = end;
 	}
 	const count = <i32>((at - LIST) >> 3);
-	if (count > 0) for (let i = 0; i < REPETITIONS; i++) store<u64>(at + 8 * i, load<u64>(at - 8));
+	if (count > 0) for (let i = 0; i < PADDING_COUNT; i++) store<u64>(at + 8 * i, load<u64>(at - 8));
 	return count;
 }
 
 /** Returns 1 / a mod r for a prime r, which is a^(r - 2) by Fermat's little theorem. */
 function inverseMod(a: u64, r: u64): u64 {
 	let inverse: u64 = 1;
-	for (let left = r - 2; left > 0; left >>= 1) {
-		if ((left & 1) != 0) inverse = (inverse * a) % r;
+	for (let exponent = r - 2; exponent > 0; exponent >>= 1) {
+		if ((exponent & 1) != 0) inverse = (inverse * a) % r;
 		a = (a * a) % r;
 	}
 	return inverse;

@@ -1,9 +1,12 @@
-// Prints the description of a kernel as AssemblyScript, which is then compiled to WebAssembly.
+// Prints the description of a kernel (../description.ts) as AssemblyScript, which build.ts then compiles to WebAssembly.
+//
+// WebAssembly's vectors (v128) have 2 doubles, so a vector t5 of 4 lanes becomes two variables, t5 and t5_1, and each statement is printed for both.
+// V8's revectorizer joins the halves into one 256-bit register if their operations are next to each other and the upper half is stored first.
 import { CONSTANTS_NAME, type Description, type Operation, type Vector, type VectorStatement } from "../description.ts";
 import type { Variant } from "../variants.ts";
 
 const REGISTER_BYTES = 16;
-const LANES_OF_REGISTER = 2;
+const LANES_PER_REGISTER = 2;
 
 const BUILT_INS: Readonly<Partial<Record<Operation, string>>> = {
 	add: "f64x2.add",
@@ -17,17 +20,13 @@ const BUILT_INS: Readonly<Partial<Record<Operation, string>>> = {
 	subIntegers: "i64x2.sub",
 };
 
-/**
- * Uses one or two registers of 128 bits for each vector. V8's revectorizer joins two registers to one of 256 bits if both halves do the same operations
- * next to each other and the high half is stored first. All of this code satisfies these conditions.
- */
 export function printAssemblyScript({ items, constants }: Description, { lanes, fusedMultiplyAdd }: Variant): string {
 	const numbers = constants.map((value) => (Number.isInteger(value) ? value.toFixed(1) : String(value)));
-	const halves = Array.from({ length: lanes / LANES_OF_REGISTER }, (_, half) => half);
-	/** Vectors with two equal halves, which need only one register. */
-	const alike = new Set<Vector>();
+	const halves = Array.from({ length: lanes / LANES_PER_REGISTER }, (_, half) => half);
+	/** Vectors with the same number in all lanes: both halves can use one variable. */
+	const broadcasts = new Set<Vector>();
 	const variables = new Set<Vector>();
-	const register = (vector: Vector, half: number): string => (half === 0 || alike.has(vector) ? vector : `${vector}_${half}`);
+	const register = (vector: Vector, half: number): string => (half === 0 || broadcasts.has(vector) ? vector : `${vector}_${half}`);
 	const print = (statement: VectorStatement): string[] => {
 		switch (statement.kind) {
 			case "load": {
@@ -35,7 +34,7 @@ export function printAssemblyScript({ items, constants }: Description, { lanes, 
 				if (broadcast === "pair") break;
 				if (!broadcast)
 					return halves.map((half) => `const ${register(target, half)} = v128.load(${pointer}, ${offset + REGISTER_BYTES * half});`);
-				alike.add(target);
+				broadcasts.add(target);
 				return [`const ${target} = v128.load64_splat(${pointer}, ${offset});`];
 			}
 			case "store": {
@@ -46,19 +45,21 @@ export function printAssemblyScript({ items, constants }: Description, { lanes, 
 			}
 			case "operation": {
 				const { target, operation, operands } = statement;
-				const given = (half: number): string => operands.map((operand) => register(operand, half)).join(", ");
+				const operandList = (half: number): string => operands.map((operand) => register(operand, half)).join(", ");
 				if (operation === "copy") {
-					const isKnown = variables.has(target);
+					const isDeclared = variables.has(target);
 					variables.add(target);
-					return halves.map((half) => `${isKnown ? register(target, half) : `let ${register(target, half)}: v128`} = ${given(half)};`);
+					return halves.map(
+						(half) => `${isDeclared ? register(target, half) : `let ${register(target, half)}: v128`} = ${operandList(half)};`,
+					);
 				}
 				const builtIn = operation === "max" && !fusedMultiplyAdd ? "f64x2.pmax" : BUILT_INS[operation];
-				if (builtIn !== undefined) return halves.map((half) => `const ${register(target, half)} = ${builtIn}(${given(half)});`);
+				if (builtIn !== undefined) return halves.map((half) => `const ${register(target, half)} = ${builtIn}(${operandList(half)});`);
 				break;
 			}
 			default:
 		}
-		throw new RangeError(`WebAssembly has no ${statement.kind} of this kind`);
+		throw new RangeError(`this ${statement.kind} statement cannot be printed as WebAssembly`);
 	};
 	const lines = items.flatMap((item) => (typeof item === "string" ? [item] : print(item)));
 	return `const ${CONSTANTS_NAME}: usize = memory.data<f64>([${numbers.join(", ")}], 64);\n${lines.join("\n")}\n`;

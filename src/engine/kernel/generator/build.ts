@@ -1,6 +1,5 @@
-// Compiles the kernels. `node src/engine/kernel/generator/build.ts` writes dist/kernels/NAME.wasm, and with --source also the AssemblyScript.
-// Machine code is the same on every machine, so it is always written for both systems: NAME.so for Linux and NAME.dll for Windows. This needs the
-// development packages; no other module imports it.
+// The build script for the kernels, the SIMD code that squares and factors. It writes NAME.wasm into dist/kernels for each WebAssembly kernel (with
+// --source also its AssemblyScript), and for each kernel in machine code NAME.so for Linux and NAME.dll for Windows, whatever system it runs on.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { createMemoryStream, main } from "assemblyscript/asc";
@@ -17,29 +16,29 @@ import { describeFactorPowers } from "./factor-powers.ts";
 import { describeKernel } from "./kernel-source.ts";
 
 /** 4 GiB. A transform uses only as much of it as it needs. */
-const MAXIMUM_PAGES = 65_536;
-/** Pages of 64 KiB for trial factoring: tables of primes, and one segment with its list. */
+const MAX_PAGES = 65_536;
+/** Pages of 64 KiB for trial factoring: the tables of primes, the sieve, and the list of candidates. */
 const FACTOR_PAGES = 48;
 const FACTOR_OPTIONS = `-O2 --runtime stub --noAssert --disableWarning 201 --initialMemory ${FACTOR_PAGES} --enable simd --enable relaxed-simd`;
 const DOUBLE_OPTIONS = "-O2 --runtime stub --noAssert --importMemory --initialMemory 1 --enable simd --enable relaxed-simd";
 /** The suffix of libraries that have been replaced while a process on Windows was using them. */
-const OLD = ".old";
+const OLD_SUFFIX = ".old";
 
 for (const variant of [...VARIANTS, ...LANE_VARIANTS]) await build(variant, describeKernel(variant), transformOptions(variant));
 const sieve = await readAssembly("factor-sieve");
 for (const variant of FACTOR_VARIANTS) await build(variant, describeFactorPowers(variant), FACTOR_OPTIONS, `${sieve}\n`);
-await compile("double-powers", writeHalves(await readAssembly("double-powers")), DOUBLE_OPTIONS);
+await compile("double-powers", expandHalves(await readAssembly("double-powers")), DOUBLE_OPTIONS);
 // Replaced libraries that are still in use cannot be removed. The next build tries again.
-const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD));
+const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD_SUFFIX));
 await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
 
-/** Plain TypeScript has no decorators for functions, so they are written as comments. */
+/** Reads a handwritten AssemblyScript file. Its decorators are written as comments, because TypeScript's tools reject them on functions. */
 async function readAssembly(name: string): Promise<string> {
 	return (await readFile(new URL(`../assembly/${name}.ts`, import.meta.url), "utf8")).replaceAll("/* @inline */", "@inline");
 }
 
-/** Writes each statement with a name that ends with $ twice, once for each half of a vector of 256 bits. */
-function writeHalves(source: string): string {
+/** Duplicates each line of code that contains $, once for each half of a 256-bit vector: `x$` becomes `x_0` and `x_1`. */
+function expandHalves(source: string): string {
 	return source.replace(/^(?!\s*\/\/).*\$.*$/gm, (line) => {
 		const halves = [0, 1].map((half) => line.replaceAll("$", `_${half}`));
 		// V8 joins two halves only if the upper one is stored first.
@@ -50,19 +49,19 @@ function writeHalves(source: string): string {
 /** Optimisation level 1, because higher levels reorder the code so that registers spill. */
 function transformOptions({ fusedMultiplyAdd }: Variant): string {
 	return `-O1 --runtime stub --noAssert --debug --disableWarning 201
-		--memoryBase ${CONSTANTS_ADDRESS} --importMemory --sharedMemory --initialMemory 1 --maximumMemory ${MAXIMUM_PAGES} --enable simd --enable threads
+		--memoryBase ${CONSTANTS_ADDRESS} --importMemory --sharedMemory --initialMemory 1 --maximumMemory ${MAX_PAGES} --enable simd --enable threads
 		${fusedMultiplyAdd ? "--enable relaxed-simd" : ""}`;
 }
 
-/** before: additional AssemblyScript for a WebAssembly kernel. */
-async function build(variant: Variant, description: Description, options: string, before = ""): Promise<void> {
+/** `prefix` is handwritten AssemblyScript that precedes the generated code of a WebAssembly kernel. */
+async function build(variant: Variant, description: Description, options: string, prefix = ""): Promise<void> {
 	const { name } = variant;
 	if (isNative(name)) {
 		const { bytes, functions } = compileModule(parse(description), isWide(variant.lanes) ? AVX512 : AVX2);
 		await write(`${name}.so`, sharedObject(bytes, functions));
 		return write(`${name}.dll`, dynamicLinkLibrary(bytes, functions));
 	}
-	await compile(name, before + printAssemblyScript(description, variant), options);
+	await compile(name, prefix + printAssemblyScript(description, variant), options);
 }
 
 async function compile(name: string, source: string, options: string): Promise<void> {
@@ -82,5 +81,5 @@ async function compile(name: string, source: string, options: string): Promise<v
 /** On Windows, a library that a process is using cannot be replaced, but it can be renamed. */
 function write(name: string, contents: string | Uint8Array): Promise<void> {
 	const path = fileURLToPath(new URL(name, KERNELS_FOLDER));
-	return writeAtomically(path, [contents], process.platform === "win32" ? `${path}.${Date.now()}${OLD}` : undefined);
+	return writeAtomically(path, [contents], process.platform === "win32" ? `${path}.${Date.now()}${OLD_SUFFIX}` : undefined);
 }

@@ -1,15 +1,17 @@
-// Emits the carry for one vector of words (Crandall and Fagin 1994). With M = 1.5 * 2^52, which rounds whatever it is added to, a word x with the base
-// 2^b and the incoming carry c takes these steps. A carry is kept as c + M, so that the first step is a single fused multiply-add.
+// Emits the carry for one vector of words, the last step of a squaring by the weighted FFT of Crandall and Fagin (1994). turn.ts calls it between the
+// inverse FFT and the next forward one. The inverse FFT yields x, which is a weight times nearly an integer. For a word of b bits with the incoming carry c:
 //
-//   v = (x * inverse weight + (c + M)) - M      an integer
-//   c' + M = v * 2^-b + M                       the outgoing carry
-//   digit = v - c' * 2^b                        which is then multiplied by the weight again
+//   v      = (x * inverse weight + (c + M)) - M     removes the weight, adds the carry, and rounds to an integer
+//   c' + M = v * 2^-b + M                           the outgoing carry
+//   digit  = v - c' * 2^b                           the new word, which the caller multiplies by the weight again
 //
-// A weight is the product of a row's and a column's weight, both 2^f with 0 <= f < 1. If the product reaches 2, it is halved, and its inverse doubled,
-// by integer arithmetic on the exponent. Flags, computed in advance, have a bit for each lane: whether the product overflows, and whether the word has
-// the larger base. They index tables of vectors, or with 8 lanes are masks (flagTables() in ../kernel.ts, which also defines letters and terms).
+// M = 1.5 * 2^52 ("magic") rounds whatever it is added to. Carries are stored as c + M, so that one fused multiply-add both adds and rounds.
+//
+// Except in some short transforms, a weight is the product of a row's and a column's factor, both in [1, 2). If it "overflows", that is, reaches 2, it is halved and
+// its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight overflows,
+// and whether b is the larger of its two values. With AVX-512 these bytes are masks; otherwise they index tables (flagTables() in ../kernel.ts).
 import { CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables } from "../kernel.ts";
-import { at, BYTES_PER_DOUBLE, type Emitter, type Vector } from "./emitter.ts";
+import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
 
 export type CarryConstants = ReturnType<typeof loadCarryConstants>;
 
@@ -18,110 +20,94 @@ export function loadCarryConstants(e: Emitter) {
 		magic: e.broadcast("g_constants", CONSTANTS.magic),
 		absoluteMask: e.broadcast("g_constants", CONSTANTS.absoluteMask),
 		readScale: e.broadcast("g_constants", CONSTANTS.readScale),
-		...(e.wide && { choices: loadChoices(e) }),
+		maskable: e.wide ? loadMaskable(e) : undefined,
 	};
 }
 
-/** For 8 lanes: loads the vectors from which masks select. The flag tables then have entries for all and for no lanes. */
-function loadChoices(e: Emitter) {
-	const table = "g_flagTables";
+/** For AVX-512: loads what the masks select, which is the correction for an overflow, and 2^-b and 2^b for small and big words. */
+function loadMaskable(e: Emitter) {
 	const { overflow, bases } = flagTables(e.lanes);
-	const base = (place: number) => ({ inverse: e.load(table, bases + place * e.lanes), base: e.load(table, bases + (place + 1) * e.lanes) });
-	return { overflow: e.load(table, overflow), small: base(2), big: base(0) };
+	const load = (table: number, index: number) => e.load("g_flagTables", table + index * e.lanes);
+	const loadBases = (index: number) => ({ inverse: load(bases, index), base: load(bases, index + 1) });
+	return { overflow: load(overflow, 0), small: loadBases(2), big: loadBases(0) };
 }
 
-/**
- * The weights and inverse weights of a vector of words from a table, or their factors: vectors for the row, and broadcast numbers for the column.
- */
+/** The weights of a vector of words and their inverses: either complete, from a table, or as factors for the row and the column. */
 export type Weights = Readonly<Record<"weight" | "inverse", Vector> | Record<"row" | "rowInverse" | "column" | "columnInverse", Vector>>;
 
-interface Carried {
-	readonly digit: Vector;
-	/** The outgoing carry, plus 1.5 * 2^52. */
-	readonly carry: Vector;
-}
+/** Returns functions that emit the steps for one vector of words. Its two flag bytes are `flagOffset` bytes after the emitted pointer `flag`. */
+export function wordSteps(e: Emitter, constants: CarryConstants, weights: Weights, flagOffset: number) {
+	const { magic, absoluteMask, maskable } = constants;
+	const { weight, inverseWeight } = weightSteps(e, constants, weights, flagOffset);
 
-export type Word = ReturnType<typeof wordOf>;
-
-/** Returns the steps for a vector of words. flags: the offset of the words' flags from the emitted variable `flag`, in bytes. */
-export function wordOf(e: Emitter, constants: CarryConstants, weights: Weights, flags: number) {
-	const { magic, absoluteMask, choices } = constants;
-
-	/** The successive vectors that the flag at this byte selects from the flag table that starts at `table`. */
-	const lookUp = (byte: number, table: number, vectors: number): Vector[] => {
-		const scale = (vectors * e.lanes * BYTES_PER_DOUBLE) / FLAG_STEP;
-		const load = `load<u8>(flag, ${flags + byte})`;
-		let place: string;
-		if (e.native) {
-			// One variable for each pair of words: more would not fit the registers. Machine code needs no declaration of it.
-			const index = `index${Math.floor(flags / FLAG_BYTES)}`;
-			e.line(`${index} = ${load};`);
-			place = `flagTables + ${scale} * ${index}`;
-		} else place = e.pointer(`flagTables + (usize(${load}) << ${Math.log2(scale)})`);
-		return Array.from({ length: vectors }, (_, i) => e.load(place, table + i * e.lanes));
+	/** Returns 2^-b and 2^b. */
+	const loadBases = (): Vector[] => {
+		if (maskable === undefined) return lookUp(e, flagOffset + 1, flagTables(e.lanes).bases, 2);
+		const { small, big } = maskable;
+		const isBig = e.mask("flag", flagOffset + 1);
+		return [e.where(isBig, small.inverse, "copy", big.inverse), e.where(isBig, small.base, "copy", big.base)];
 	};
 
-	/** Corrects the exponent in the lanes where the weight overflows. */
-	const correction = (): ((operation: "addIntegers" | "subIntegers", product: Vector) => Vector) => {
-		if (choices === undefined) {
-			const overflow = () => at(lookUp(0, flagTables(e.lanes).overflow, 1), 0);
-			// Machine code looks the vector up for each use: with 16 registers it cannot keep it.
-			const known = e.native ? undefined : overflow();
-			return (operation, product) => e.operation(operation, product, known ?? overflow());
-		}
-		const mask = e.mask("flag", flags);
-		return (operation, product) => e.where(mask, product, operation, product, choices.overflow);
+	/** Splits the integer v into the digit and c' + M. */
+	const split = (v: Vector): { readonly digit: Vector; readonly carry: Vector } => {
+		const [inverseBase = "", base = ""] = loadBases();
+		const carry = e.addProduct(magic, v, inverseBase);
+		return { digit: e.subProduct(v, e.sub(carry, magic), base), carry };
 	};
 
-	const weightsOf = (): Record<"weight" | "inverse", () => Vector> => {
-		if ("weight" in weights) return { weight: () => weights.weight, inverse: () => weights.inverse };
-		const correct = correction();
-		let weight: Vector | undefined;
-		return {
-			weight: () => (weight ??= correct("subIntegers", e.mul(weights.row, weights.column))),
-			inverse: () => correct("addIntegers", e.mul(weights.rowInverse, weights.columnInverse)),
-		};
-	};
-
-	const bases = (): Vector[] => {
-		if (choices === undefined) return lookUp(1, flagTables(e.lanes).bases, 2);
-		const { small, big } = choices;
-		const mask = e.mask("flag", flags + 1);
-		return [e.where(mask, small.inverse, "copy", big.inverse), e.where(mask, small.base, "copy", big.base)];
-	};
-
-	const split = (sum: Vector): Carried => {
-		const [inverseBase = "", base = ""] = bases();
-		const carry = e.addProduct(magic, sum, inverseBase);
-		return { digit: e.subProduct(sum, e.sub(carry, magic), base), carry };
-	};
-
-	const { weight, inverse } = weightsOf();
-
-	const measure = (errors: Vector | undefined, rounded: Vector, x: Vector, inverseWeight: Vector): void => {
-		if (errors === undefined) return;
-		const distance = e.operation("and", e.subProduct(rounded, x, inverseWeight), absoluteMask);
-		e.assign(errors, e.operation("max", errors, distance));
+	const measure = (roundOff: Vector, rounded: Vector, x: Vector, inverse: Vector): void => {
+		const distance = e.operation("and", e.subProduct(rounded, x, inverse), absoluteMask);
+		e.assign(roundOff, e.operation("max", roundOff, distance));
 	};
 
 	return {
 		weight,
-		/** x / weight, rounded to the nearest integer. */
-		round: (x: Vector) => e.sub(e.addProduct(magic, x, inverse()), magic),
-		/** Splits x / weight * times + carry. times: default 1. errors: collects the largest distance from an integer. */
-		carry: (x: Vector, carry: Vector, errors: Vector | undefined, times?: Vector): Carried => {
-			const inverseWeight = inverse();
-			if (times !== undefined) {
-				// The number is rounded before the multiplication, which would otherwise also multiply the round-off error.
-				const rounded = e.sub(e.addProduct(magic, x, inverseWeight), magic);
-				measure(errors, rounded, x, inverseWeight);
-				return split(e.sub(e.addProduct(carry, rounded, times), magic));
+		/** Returns x / weight, rounded to the nearest integer. */
+		round: (x: Vector) => e.sub(e.addProduct(magic, x, inverseWeight()), magic),
+		/** Splits x / weight * factor + c. The default factor is 1. The variable `roundOff` collects the largest distance from an integer. */
+		carry: (x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector) => {
+			const inverse = inverseWeight();
+			if (factor !== undefined) {
+				// The number is rounded first, because the factor would also multiply its round-off error.
+				const rounded = e.sub(e.addProduct(magic, x, inverse), magic);
+				if (roundOff !== undefined) measure(roundOff, rounded, x, inverse);
+				return split(e.sub(e.addProduct(carry, rounded, factor), magic));
 			}
-			const sum = e.sub(e.addProduct(carry, x, inverseWeight), magic);
-			if (errors !== undefined) measure(errors, e.sub(sum, e.sub(carry, magic)), x, inverseWeight);
-			return split(sum);
+			const v = e.sub(e.addProduct(carry, x, inverse), magic);
+			if (roundOff !== undefined) measure(roundOff, e.sub(v, e.sub(carry, magic)), x, inverse);
+			return split(v);
 		},
-		/** Splits x + carry, where x is an integer. */
-		carryInto: (x: Vector, carry: Vector): Carried => split(e.sub(e.add(x, carry), magic)),
+		/** Splits digit + c, for a word that is already an integer without a weight. */
+		addCarry: (digit: Vector, carry: Vector) => split(e.sub(e.add(digit, carry), magic)),
 	};
+}
+
+/** Returns functions that emit the weight and its inverse. */
+function weightSteps(e: Emitter, { maskable }: CarryConstants, weights: Weights, flagOffset: number) {
+	if ("weight" in weights) return { weight: () => weights.weight, inverseWeight: () => weights.inverse };
+	const mask = maskable && e.mask("flag", flagOffset);
+	const lookUpCorrection = () => at(lookUp(e, flagOffset, flagTables(e.lanes).overflow, 1), 0);
+	// Machine code for AVX2 looks the correction up for each use, because it has no register to spare.
+	const correction = e.native ? maskable?.overflow : lookUpCorrection();
+	/** Halves ("subIntegers") or doubles the product in the lanes where the weight overflows. */
+	const correct = (operation: "addIntegers" | "subIntegers", product: Vector): Vector => {
+		const operands = [product, correction ?? lookUpCorrection()];
+		return mask === undefined ? e.operation(operation, ...operands) : e.where(mask, product, operation, ...operands);
+	};
+	return {
+		weight: () => correct("subIntegers", e.mul(weights.row, weights.column)),
+		inverseWeight: () => correct("addIntegers", e.mul(weights.rowInverse, weights.columnInverse)),
+	};
+}
+
+/** Loads the entry of `count` vectors that the flag byte at flag + flagOffset selects from the table at offset `table` of flagTables. */
+function lookUp(e: Emitter, flagOffset: number, table: number, count: number): Vector[] {
+	const scale = (count * e.lanes * BYTES_PER_DOUBLE) / FLAG_STEP;
+	const flag = `load<u8>(flag, ${flagOffset})`;
+	const loadEntry = (entry: string) => range(count).map((i) => e.load(entry, table + i * e.lanes));
+	if (!e.native) return loadEntry(e.pointer(`flagTables + (usize(${flag}) << ${Math.log2(scale)})`));
+	// The four flags of a complex vector share a variable, to save registers. The compiler for machine code needs no declaration of it.
+	const index = `index${Math.floor(flagOffset / FLAG_BYTES)}`;
+	e.line(`${index} = ${flag};`);
+	return loadEntry(`flagTables + ${scale} * ${index}`);
 }

@@ -1,4 +1,4 @@
-// Emits arithmetic on vectors of complex numbers.
+// Emits arithmetic on vectors of complex numbers. Each function appends its operations to the emitter `e`, and returns the names of the results.
 import type { Complex, Emitter, Vector } from "./emitter.ts";
 
 export function add(e: Emitter, a: Complex, b: Complex): Complex {
@@ -29,12 +29,23 @@ export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.subProduct(e.mul(w.re, z.re), w.im, z.im), im: e.addProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
 
+/** sum + w z */
+export function addMul(e: Emitter, sum: Complex, w: Complex, z: Complex): Complex {
+	const re = e.subProduct(e.addProduct(sum.re, w.re, z.re), w.im, z.im);
+	return { re, im: e.addProduct(e.addProduct(sum.im, w.re, z.im), w.im, z.re) };
+}
+
+/** sum + x z, where x is real */
+export function addScaled(e: Emitter, sum: Complex, x: Vector, z: Complex): Complex {
+	return { re: e.addProduct(sum.re, x, z.re), im: e.addProduct(sum.im, x, z.im) };
+}
+
 /** conj(w) z */
 export function mulConjugate(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.addProduct(e.mul(w.re, z.re), w.im, z.im), im: e.subProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
 
-/** Changes the real and the imaginary part in the same way. */
-export function eachPart(z: Complex, change: (part: Vector) => Vector): Complex {
+/** Applies the function to the real and to the imaginary part. */
+export function mapParts(z: Complex, change: (part: Vector) => Vector): Complex {
 	return { re: change(z.re), im: change(z.im) };
 }

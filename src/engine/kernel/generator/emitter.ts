@@ -1,19 +1,12 @@
-// Builds the description of a kernel (description.ts): scalar code, as lines in a subset of AssemblyScript, and operations on vectors of L doubles.
-// A vector operation returns the name of its result, so that expressions on vectors look like expressions on numbers: e.add(a, e.mul(b, c)). Letters and
-// terms: see ../kernel.ts.
+// The builder with which the generator writes a kernel's code (../description.ts): scalar code, as lines in a subset of AssemblyScript, and operations
+// on vectors of L doubles. A vector operation computes nothing: it appends a statement and returns the name of its result. So
+// e.add(a, e.mul(b, c)) appends "t1 = b * c" and "t2 = a + t1", and returns "t2". Pointers are the names of variables in the emitted code.
+import { CONSTANTS_NAME } from "../description.ts";
+import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import { isWide } from "../kernel.ts";
-import {
-	CONSTANTS_NAME,
-	type Description,
-	type Item,
-	type Mask,
-	type MaskedOperation,
-	type Operation,
-	type Vector,
-} from "../description.ts";
 import { isNative, type Variant } from "../variants.ts";
 
-export type { Mask, Vector } from "../description.ts";
+export type { Vector } from "../description.ts";
 
 /** A vector of L complex numbers. */
 export interface Complex {
@@ -24,10 +17,10 @@ export interface Complex {
 export const BYTES_PER_DOUBLE = 8;
 const CACHE_LINE_BYTES = 64;
 
-/** Distance in operations between two interleaved functions (byTurns()). With 0 or 8, kernels were slower. */
-const BEHIND = 2;
-/** With the 16 vector registers of AVX2, no more than this many functions are interleaved, so that their values fit the registers. */
-const MOST_IN_16_REGISTERS = 4;
+/** By how many operations each function in interleave() lags behind the previous one. With 0 or 8, kernels were slower. */
+const DEFAULT_LAG = 2;
+/** With AVX2, no more than this many functions are interleaved, so that their values fit its 16 registers. */
+const MAX_INTERLEAVED_AVX2 = 4;
 
 export class Emitter {
 	/** L, the number of doubles in a vector. */
@@ -36,15 +29,16 @@ export class Emitter {
 	readonly complexBytes: number;
 	/** Whether each lane holds a separate residue, rather than a part of one. */
 	readonly independentLanes: boolean;
-	/** Whether vectors have 512 bits, whose lanes can be permuted freely and selected by masks. */
+	/** Whether vectors have the 8 lanes of AVX-512, which can be permuted freely and selected by masks. */
 	readonly wide: boolean;
 	/** Whether the description is for machine code, which has more addressing modes, and instructions to move lanes and to prefetch. */
 	readonly native: boolean;
 	readonly fusedMultiplyAdd: boolean;
 	#items: Item[] = [];
 	readonly #constants: number[] = [];
-	#hoisted: { readonly items: Item[]; readonly names: Map<number, string> } | undefined;
-	#names = 0;
+	/** Inside withHoistedConstants(): the loads of the constants so far, and the name of each constant's vector. */
+	#hoisted: { readonly items: Item[]; readonly names: Map<number, Vector> } | undefined;
+	#nameCount = 0;
 
 	constructor({ name, lanes, fusedMultiplyAdd, independentLanes }: Variant) {
 		this.native = isNative(name);
@@ -71,38 +65,38 @@ export class Emitter {
 	}
 
 	/**
-	 * Interleaves the operations that the functions emit, so that the processor can execute more of them at the same time. With `behind` = 2, the
-	 * operations a1, a2 ... of the first function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. Without takesTurns, the
-	 * functions are not interleaved, because V8 would run out of registers.
+	 * Calls the functions and interleaves the operations that they emit, so that the processor can execute more of them at the same time. With a lag of 2,
+	 * the operations a1, a2 ... of the first function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. By default this is done only
+	 * for machine code, because V8 would run out of registers.
 	 */
-	byTurns<T>(emit: readonly (() => T)[], behind = BEHIND, takesTurns = this.native): T[] {
-		if (!takesTurns) return emit.map((each) => each());
-		if (this.native && !this.wide && emit.length > MOST_IN_16_REGISTERS) {
-			const first = emit.slice(0, MOST_IN_16_REGISTERS);
-			const others = emit.slice(MOST_IN_16_REGISTERS);
-			return [...this.byTurns(first, behind), ...this.byTurns(others, behind)];
+	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isEnabled = this.native): T[] {
+		if (!isEnabled) return functions.map((emit) => emit());
+		if (this.native && !this.wide && functions.length > MAX_INTERLEAVED_AVX2) {
+			const first = this.interleave(functions.slice(0, MAX_INTERLEAVED_AVX2), lag);
+			return [...first, ...this.interleave(functions.slice(MAX_INTERLEAVED_AVX2), lag)];
 		}
-		const results = emit.map((each) => this.#collect(each));
-		const timed = results.flatMap(({ items }, turn) => items.map((item, i) => ({ item, time: i + turn * behind })));
+		const captured = functions.map((emit) => this.#capture(emit));
+		const timed = captured.flatMap(({ items }, k) => items.map((item, i) => ({ item, time: i + k * lag })));
 		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
-		return results.map(({ result }) => result);
+		return captured.map(({ result }) => result);
 	}
 
-	#collect<T>(emit: () => T): { readonly result: T; readonly items: readonly Item[] } {
-		const before = this.#items;
-		const items: Item[] = (this.#items = []);
+	/** Returns the items that `emit` emits, instead of appending them. */
+	#capture<T>(emit: () => T): { readonly result: T; readonly items: readonly Item[] } {
+		const outer = this.#items;
+		const items: Item[] = [];
+		this.#items = items;
 		const result = emit();
-		this.#items = before;
+		this.#items = outer;
 		return { result, items };
 	}
 
-	/** A new name, for a vector or a variable. */
 	newName(): string {
-		this.#names++;
-		return `t${this.#names}`;
+		this.#nameCount++;
+		return `t${this.#nameCount}`;
 	}
 
-	/** A new variable for a computed address. */
+	/** Emits a variable that holds the computed address, and returns its name. */
 	pointer(expression: string): string {
 		const name = this.newName();
 		this.line(`const ${name}: usize = ${expression};`);
@@ -110,8 +104,8 @@ export class Emitter {
 	}
 
 	/**
-	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 instruction can multiply one part of its address by
-	 * 2, 4 or 8. So machine code needs variables for a few multiples only: with distance3 = 3 * distance, the address for k = 6 is pointer + 2 * distance3.
+	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so this
+	 * emits variables for a few multiples only. If `distance` is "d", they are d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
 	 */
 	multiples(distance: string, count: number): (pointer: string) => string[] {
 		const multiples = Array.from({ length: count }, (_, k) => {
@@ -128,7 +122,7 @@ export class Emitter {
 			});
 	}
 
-	/** A mutable copy, for assign(). */
+	/** Returns a copy that assign() can change. All other vectors are constant. */
 	variable(value: Vector): Vector {
 		return this.operation("copy", value);
 	}
@@ -137,8 +131,8 @@ export class Emitter {
 		this.#items.push({ kind: "operation", target: variable, operation: "copy", operands: [value] });
 	}
 
-	/** The vector at pointer + offset doubles. broadcast: see VectorStatement. */
-	load(pointer: string, offset = 0, broadcast: boolean | "pair" = false): Vector {
+	/** The vector at pointer + offset doubles. */
+	load(pointer: string, offset = 0, broadcast: Broadcast = false): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "load", target, pointer, offset: offset * BYTES_PER_DOUBLE, broadcast });
 		return target;
@@ -151,28 +145,27 @@ export class Emitter {
 
 	/** Returns the number in every lane. It is loaded from memory, because V8 would construct a literal again at each use. */
 	constant(value: number): Vector {
-		const place = this.#constantPlace(value);
-		if (this.#hoisted === undefined) return this.broadcast(CONSTANTS_NAME, place);
-		const known = this.#hoisted.names.get(value);
+		const known = this.#hoisted?.names.get(value);
 		if (known !== undefined) return known;
-		const target = this.newName();
-		this.#hoisted.names.set(value, target);
-		this.#hoisted.items.unshift({ kind: "load", target, pointer: CONSTANTS_NAME, offset: place * BYTES_PER_DOUBLE, broadcast: true });
-		return target;
+		const load = () => this.broadcast(CONSTANTS_NAME, this.#constantIndex(value));
+		if (this.#hoisted === undefined) return load();
+		const { result, items } = this.#capture(load);
+		this.#hoisted.names.set(value, result);
+		this.#hoisted.items.unshift(...items);
+		return result;
 	}
 
-	#constantPlace(value: number): number {
-		const place = this.#constants.indexOf(value);
-		return place < 0 ? this.#constants.push(value) - 1 : place;
+	#constantIndex(value: number): number {
+		if (!this.#constants.includes(value)) this.#constants.push(value);
+		return this.#constants.indexOf(value);
 	}
 
-	/** Loads the constants that `emit` uses once, before the code that it emits. */
+	/** Loads each constant that `emit` uses only once, before the code that it emits. */
 	withHoistedConstants(emit: () => void): void {
-		const hoisted = { items: [], names: new Map() };
-		this.#hoisted = hoisted;
-		const { items } = this.#collect(emit);
+		this.#hoisted = { items: [], names: new Map() };
+		const { items } = this.#capture(emit);
+		this.#items.push(...this.#hoisted.items, ...items);
 		this.#hoisted = undefined;
-		this.#items.push(...hoisted.items, ...items);
 	}
 
 	store(pointer: string, value: Vector, offset = 0): void {
@@ -241,9 +234,9 @@ export class Emitter {
 		return target;
 	}
 
-	/** A constant mask. It is kept as the lowest byte of a denormal double, because constants are doubles. */
+	/** A constant mask. All constants are doubles, so it is stored as the lowest byte of a denormal double. */
 	constantMask(bits: number): Mask {
-		return this.mask(CONSTANTS_NAME, this.#constantPlace(bits * Number.MIN_VALUE) * BYTES_PER_DOUBLE);
+		return this.mask(CONSTANTS_NAME, this.#constantIndex(bits * Number.MIN_VALUE) * BYTES_PER_DOUBLE);
 	}
 
 	/** The operation's result in the lanes of the mask, and `otherwise` in the others. */
@@ -254,7 +247,12 @@ export class Emitter {
 	}
 }
 
-/** The element at that index, which must exist. */
+/** Returns [0, 1 ... count - 1]. */
+export function range(count: number): number[] {
+	return Array.from({ length: count }, (_, i) => i);
+}
+
+/** Returns list[index], which must exist. */
 export function at<T>(list: readonly T[], index: number): T {
 	const item = list[index];
 	if (item === undefined) throw new RangeError(`no element ${index} of ${list.length}`);

@@ -1,5 +1,5 @@
-// Computes the correctly rounded cosine and sine of 2 pi numerator / denominator, from power series in fixed-point numbers. This is slow, so it is only for
-// the build. Math.cos() and Math.sin() may be wrong in the last bit.
+// Computes the correctly rounded cosine and sine of 2 pi numerator / denominator, for the constants of the generated DFTs. Math.cos() and Math.sin() may
+// be wrong in the last bit, so this sums their power series in fixed-point numbers, which is too slow for use at run time.
 
 const FRACTION_BITS = 160n;
 
@@ -9,14 +9,16 @@ const TWO_PI = 9_182_885_614_096_437_842_769_610_399_486_622_256_908_310_048_836
 /** For 0 <= numerator < denominator. */
 export function exactRoot(numerator: number, denominator: number): readonly [cos: number, sin: number] {
 	const angle = (TWO_PI * BigInt(numerator)) / BigInt(denominator);
-	const sums: [bigint, bigint] = [0n, 0n];
+	let cos = 0n;
+	let sin = 0n;
+	// term = angle^power / power!
 	let term = 1n << FRACTION_BITS;
 	for (let power = 0; term !== 0n; power++) {
 		const sign = power % 4 < 2 ? 1n : -1n;
-		if (power % 2 === 0) sums[0] += sign * term;
-		else sums[1] += sign * term;
+		if (power % 2 === 0) cos += sign * term;
+		else sin += sign * term;
 		term = ((term * angle) >> FRACTION_BITS) / BigInt(power + 1);
 	}
-	const toNumber = (fixed: bigint) => Number(fixed) / 2 ** Number(FRACTION_BITS);
-	return [toNumber(sums[0]), toNumber(sums[1])];
+	const one = Number(1n << FRACTION_BITS);
+	return [Number(cos) / one, Number(sin) / one];
 }

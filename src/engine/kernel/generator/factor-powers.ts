@@ -1,50 +1,46 @@
-// Emits the tests whether 2^p = 1 modulo q = 2kp + 1, for many q at once. They process several vectors of q side by side, so that the processor finds
-// independent operations.
+// Emits the SIMD code for trial factoring, which tests for many candidates q = 2kp + 1 at once whether q divides 2^p - 1, that is, whether 2^p = 1
+// modulo q. Each lane has its own q, and computes a power x of 2 by repeated squaring and doubling.
 //
-// Each squaring is reduced by Montgomery's method (P. L. Montgomery 1985): it subtracts a multiple of q that makes the lowest word of the square zero,
-// and drops this word. So x becomes x^2 / W modulo q, or x^2 / W^2 where numbers have two words. A word is an integer below W. For machine code (AVX-512
-// IFMA) W is 2^52, and for WebAssembly, which computes with doubles, 2^51 or 2^48.
+// Each square is reduced by Montgomery's method (P. L. Montgomery 1985). Numbers consist of one or two words, q = q0 + W q1 and x = x0 + W x1. For
+// machine code (AVX-512 IFMA) W is 2^52, and for WebAssembly, which computes with doubles, 2^51 or 2^48. With v = 1 / q modulo W, one word needs:
 //
-// As W is a power of 2, x stays one modulo q, and needs no Montgomery form. The host chooses the first x, and the squarings after which x is doubled, so
-// that x ends as 1 / 2^p (factoring/montgomery-powers.ts). This is 1 exactly if q divides 2^p - 1.
+//   m = x^2 v modulo W,   x := (x^2 - m q) / W      The division is exact, because m q has the same lowest word as x^2.
 //
-// Names: q = q0 + W q1 and x = x0 + W x1 are the candidate and its power, and v is 1 / q modulo W. m q and n q are the multiples that are subtracted.
+// With two words, a second multiple n q clears the next word, and the division is by W^2. Either way x remains a power of 2 modulo q, so no conversion
+// to Montgomery form is needed. The host chooses the first x and the doublings so that x ends as 2^-p (../../factoring/montgomery-powers.ts).
 import type { Description, Mask, Vector } from "../description.ts";
 import { FACTOR_NUMBERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
-import { BYTES_PER_DOUBLE, Emitter } from "./emitter.ts";
+import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
-/** Vectors that are processed side by side. Measured to be the fastest. Callers must provide a multiple of 64 candidates: 8 vectors of 8 lanes. */
+/** This many independent vectors are processed together, which was the fastest. So callers must provide a multiple of 64 candidates (8 vectors of 8 lanes). */
 const VECTORS = 8;
-/** Operations between the starts of two interleaved vectors (byTurns()). Measured to be the fastest. */
-const BEHIND = 6;
+/** Operations between the starts of two interleaved vectors (interleave()). Measured to be the fastest. */
+const LAG = 6;
 /** The first approximation of 1 / q is q, which is correct modulo 8. Each step of Newton's method doubles the number of correct bits. */
-const FIRST_RIGHT_BITS = 3;
+const INITIAL_CORRECT_BITS = 3;
 
-/** The powers x for a vector of candidates q. */
+/** Emits the steps for one vector of candidates. */
 interface Powers {
-	/** Squares x, reduces it, and doubles it if `step` says so. step: the vector or mask loaded from `bits` in FACTOR_NUMBERS. */
+	/** Squares x, reduces it, and doubles it if `step` says so. `step` is the mask or factor that the host has stored for this squaring. */
 	readonly square: (step: string) => void;
-	/**
-	 * Returns (x - 1) / q modulo W, or minus its square. It is close to 0 for factors and, as only the lower word of x counts, rarely for others. The host
-	 * checks what is found.
-	 */
+	/** Returns (x - 1) / q modulo W or, for doubles, minus its square. This is close to 0 for factors, and rarely for other q. The host checks what it finds. */
 	readonly end: () => Vector;
 }
 
-/** Creates the powers for the candidates at "list" + offset doubles. */
-type Test = (offset: number) => Powers;
+/** Emits the setup for the vector of candidates that is `offset` doubles after the emitted pointer `candidates`. */
+type PowersFactory = (offset: number) => Powers;
 
+/** The emitted functions get the address of the parameters (`numbers`), and a list of `count` numbers j. Their candidates are q = low + high + distance * j. */
 export function describeFactorPowers(variant: Variant): Description {
 	const e = new Emitter(variant);
-	// With fused multiply-add, the host prefers testOneDouble() (factoring/double-powers.ts) to testOneWord().
-	for (const isLong of [false, true]) {
-		const name = isLong ? "testTwoWords" : "testOneWord";
+	for (const hasTwoWords of [false, true]) {
+		const name = hasTwoWords ? "testTwoWords" : "testOneWord";
 		e.block(`export function ${name}(numbers: usize, list: usize, count: i32): i32`, () => {
 			e.line(`const steps: i32 = load<i32>(numbers, ${FACTOR_NUMBERS.steps});`);
 			e.block(`for (let i: i32 = 0; i < count; i += ${e.lanes * VECTORS})`, () => {
-				e.line(`const at: usize = list + i * ${BYTES_PER_DOUBLE};`);
-				if (e.wide) e.withHoistedConstants(() => emitTests(e, isLong));
-				else emitTests(e, isLong);
+				e.line(`const candidates: usize = list + i * ${BYTES_PER_DOUBLE};`);
+				if (e.wide) e.withHoistedConstants(() => emitTests(e, hasTwoWords));
+				else emitTests(e, hasTwoWords);
 			});
 			e.line("return 0;");
 		});
@@ -52,20 +48,20 @@ export function describeFactorPowers(variant: Variant): Description {
 	return e.description();
 }
 
-function emitTests(e: Emitter, isLong: boolean): void {
-	const createPowers: Test = e.wide ? integerTest(e, isLong) : doubleTest(e, isLong);
-	const all = Array.from({ length: VECTORS }, (_, i) => createPowers(i * e.lanes));
-	e.line(`let now: usize = numbers + ${FACTOR_NUMBERS.bits};`);
+function emitTests(e: Emitter, hasTwoWords: boolean): void {
+	const createPowers: PowersFactory = e.wide ? integerTest(e, hasTwoWords) : doubleTest(e, hasTwoWords);
+	const powers = range(VECTORS).map((i) => createPowers(i * e.lanes));
+	e.line(`let stepAddress: usize = numbers + ${FACTOR_NUMBERS.bits};`);
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
-		const step = e.wide ? e.mask("now", 0) : e.broadcast("now");
-		const squares = all.map((each) => (): void => each.square(step));
+		const step = e.wide ? e.mask("stepAddress", 0) : e.broadcast("stepAddress");
+		const squares = powers.map((each) => (): void => each.square(step));
 		// Without fused multiply-add, a step is so long that the processor does not reach the next vector's operations early enough.
-		e.byTurns(squares, BEHIND, e.wide || !e.fusedMultiplyAdd);
-		e.line(`now += ${BYTES_PER_DOUBLE};`);
+		e.interleave(squares, LAG, e.wide || !e.fusedMultiplyAdd);
+		e.line(`stepAddress += ${BYTES_PER_DOUBLE};`);
 	});
 	const closestToZero = (a: Vector, b: Vector) => e.operation(e.wide ? "minIntegers" : "max", a, b);
 	const result = FACTOR_NUMBERS.result / BYTES_PER_DOUBLE;
-	e.store("numbers", all.map(({ end }) => end()).reduce(closestToZero, e.load("numbers", result)), result);
+	e.store("numbers", powers.map(({ end }) => end()).reduce(closestToZero, e.load("numbers", result)), result);
 }
 
 function broadcastNumber(e: Emitter, name: "low" | "high" | "distance" | "start"): Vector {
@@ -73,11 +69,12 @@ function broadcastNumber(e: Emitter, name: "low" | "high" | "distance" | "start"
 }
 
 /** The test with integers: q < 2^51 with one word, q < 2^98 with two. */
-function integerTest(e: Emitter, isLong: boolean): Test {
+function integerTest(e: Emitter, hasTwoWords: boolean): PowersFactory {
 	const bits = FACTOR_WORD_BITS.native;
-	/** The bits of this denormal double are those of the integer. */
+	/** Constants are doubles. This denormal one has the same bits as the integer. */
 	const integer = (value: number): Vector => e.constant(value * Number.MIN_VALUE);
 	const [zero, one, two, mask, wordBits] = [0, 1, 2, 2 ** bits - 1, bits].map(integer) as [Vector, Vector, Vector, Vector, Vector];
+	/** These add the lower or the upper word of a * b to the sum. */
 	const low = (sum: Vector, a: Vector, b: Vector) => e.operation("addLowProduct", a, b, sum);
 	const high = (sum: Vector, a: Vector, b: Vector) => e.operation("addHighProduct", a, b, sum);
 	const add = (a: Vector, b: Vector) => e.operation("addIntegers", a, b);
@@ -87,30 +84,29 @@ function integerTest(e: Emitter, isLong: boolean): Test {
 	const carry = (a: Vector) => e.operation("shiftRight", a, wordBits);
 	const doubled = (step: Mask, a: Vector) => e.where(step, a, "addIntegers", a, a);
 	return (offset) => {
-		const j = e.load("at", offset);
+		const j = e.load("candidates", offset);
 		const distance = broadcastNumber(e, "distance");
 		const sum = low(broadcastNumber(e, "low"), j, distance);
 		const q0 = lowest(sum);
 		let v = q0;
-		for (let right = FIRST_RIGHT_BITS; right < bits; right *= 2) v = low(zero, v, sub(two, low(zero, q0, v)));
+		for (let correct = INITIAL_CORRECT_BITS; correct < bits; correct *= 2) v = low(zero, v, sub(two, low(zero, q0, v)));
 		const x0 = e.variable(broadcastNumber(e, "start"));
 		const end = (): Vector => low(zero, sub(x0, one), v);
-		if (!isLong) {
+		if (!hasTwoWords) {
 			const square = (step: Mask): void => {
 				const y = doubled(step, x0);
 				const m = low(zero, low(zero, x0, y), v);
 				// The lower words of x0 y and m q are equal, so the difference of the upper words is (x0 y - m q) / W.
 				const x = sub(high(zero, x0, y), high(zero, m, q0));
-				// As unsigned integers, negative numbers are the largest.
+				// Adds q if x is negative: as an unsigned integer, a negative x is larger than x + q.
 				e.assign(x0, e.operation("minIntegers", x, add(x, q0)));
 			};
 			return { square, end };
 		}
 		const q1 = add(high(broadcastNumber(e, "high"), j, distance), carry(sum));
 		const x1 = e.variable(zero);
-		// Subtracts (m + W n) q from x^2, so that both lower words become zero. The lowest words of x^2 and m q are equal and carry nothing. t is the next
-		// word of their difference. Its lower 52 bits are those of n q0, so only carry(t) remains. r0 and r1 start with q0 and q1, which adds q, to keep the
-		// result positive.
+		// x := (x^2 - (m + W n) q) / W^2 + q, where adding q keeps x positive. Word 0 of x^2 - m q is zero, and t is word 1. Subtracting n q clears the lower
+		// 52 bits of t and leaves carry(t). r0 and r1 are words 2 and 3, the result.
 		const square = (step: Mask): void => {
 			const y = add(x1, x1);
 			const m = low(zero, low(zero, x0, x0), v);
@@ -127,20 +123,21 @@ function integerTest(e: Emitter, isLong: boolean): Test {
 	};
 }
 
+/** Adding this to a double rounds it to an integer. */
 const ROUNDING = 1.5 * 2 ** 52;
-/** Splits a double into two numbers whose products are exact (T. J. Dekker 1971). */
-const CUT = 2 ** 27 + 1;
+/** Without fused multiply-add, exact products need each factor cut into two halves of 26 bits, with this constant (T. J. Dekker 1971). */
+const DEKKER_SPLITTER = 2 ** 27 + 1;
 
 /** The test with doubles: q < 2^48 with one word, q < 2^90 with two. Here q1 and x1 contain the factor W, so that q = q0 + q1 and x = x0 + x1. */
-function doubleTest(e: Emitter, isLong: boolean): Test {
-	const bits = isLong ? FACTOR_WORD_BITS.double : FACTOR_WORD_BITS.singleDouble;
+function doubleTest(e: Emitter, hasTwoWords: boolean): PowersFactory {
+	const bits = hasTwoWords ? FACTOR_WORD_BITS.double : FACTOR_WORD_BITS.singleDouble;
 	const zero = e.constant(0);
 	/** Adding this number rounds a double to a multiple of W^power. */
 	const rounding = (power: number): Vector => e.constant(ROUNDING * 2 ** (bits * power));
-	/** Numbers that are multiplied more than once, after cut(). */
+	/** The results of cut(), so that no number is cut twice. */
 	const halves = new Map<Vector, [Vector, Vector]>();
 	const cut = (value: Vector): [Vector, Vector] => {
-		const large = e.mul(value, e.constant(CUT));
+		const large = e.mul(value, e.constant(DEKKER_SPLITTER));
 		const high = e.sub(large, e.sub(large, value));
 		const both: [Vector, Vector] = [high, e.sub(value, high)];
 		halves.set(value, both);
@@ -148,50 +145,53 @@ function doubleTest(e: Emitter, isLong: boolean): Test {
 	};
 	/** Returns the rounded product a * b and its rounding error. */
 	const exactProduct = (a: Vector, b: Vector): [Vector, Vector] => {
-		const [[a1, a0], [b1, b0], product] = [halves.get(a) ?? cut(a), halves.get(b) ?? cut(b), e.mul(a, b)];
+		const [a1, a0] = halves.get(a) ?? cut(a);
+		const [b1, b0] = halves.get(b) ?? cut(b);
+		const product = e.mul(a, b);
 		return [product, e.add(e.add(e.add(e.sub(e.mul(a1, b1), product), e.mul(a1, b0)), e.mul(a0, b1)), e.mul(a0, b0))];
 	};
-	/** Returns sum + a * b. The result must be small. */
-	const small = (sum: Vector, a: Vector, b: Vector): Vector => {
+	/** Returns sum + a * b exactly, provided that the upper bits cancel. */
+	const addExactly = (sum: Vector, a: Vector, b: Vector): Vector => {
 		if (e.fusedMultiplyAdd) return e.addProduct(sum, a, b);
 		const [product, rest] = exactProduct(a, b);
 		return e.add(e.add(sum, product), rest);
 	};
-	/** Returns c - a * b. The result must be a multiple of a large power of 2. */
-	const multiple = (c: Vector, a: Vector, b: Vector): Vector => {
+	/** Returns c - a * b exactly, provided that the lower bits cancel. */
+	const subExactly = (c: Vector, a: Vector, b: Vector): Vector => {
 		if (e.fusedMultiplyAdd) return e.subProduct(c, a, b);
 		const [product, rest] = exactProduct(a, b);
 		return e.sub(e.sub(c, rest), product);
 	};
-	/** Splits the product a * b into a multiple of W^power, of which it returns the negative, and the rest. */
+	/** Splits a * b into high + low, where high is the nearest multiple of W^power. So `low` is the product modulo W^power. */
 	const split = (a: Vector, b: Vector, power: number): { minusHigh: Vector; low: Vector } => {
 		const minusHigh = e.sub(rounding(power), e.addProduct(rounding(power), a, b));
-		return { minusHigh, low: small(minusHigh, a, b) };
+		return { minusHigh, low: addExactly(minusHigh, a, b) };
 	};
 	return (offset) => {
-		const product = split(e.sub(e.load("at", offset), e.constant(2 ** 52)), broadcastNumber(e, "distance"), 1);
+		const product = split(e.sub(e.load("candidates", offset), e.constant(2 ** 52)), broadcastNumber(e, "distance"), 1);
 		const sum = e.add(product.low, broadcastNumber(e, "low"));
 		const carry = e.sub(e.add(sum, rounding(1)), rounding(1));
 		const q0 = e.sub(sum, carry);
 		const q1 = e.sub(e.add(broadcastNumber(e, "high"), carry), product.minusHigh);
 		let v = q0;
-		for (let right = FIRST_RIGHT_BITS; right < bits; right *= 2) v = split(v, e.sub(e.constant(2), split(q0, v, 1).low), 1).low;
+		for (let correct = INITIAL_CORRECT_BITS; correct < bits; correct *= 2) v = split(v, e.sub(e.constant(2), split(q0, v, 1).low), 1).low;
 		const x0 = e.variable(broadcastNumber(e, "start"));
 		const x1 = e.variable(zero);
 		if (!e.fusedMultiplyAdd) [q0, q1, v].forEach(cut);
 		const square = (step: Vector): void => {
 			const first = split(x0, x0, 1);
 			const m = split(first.low, v, 1).low;
-			const rest = e.sub(multiple(first.low, m, q0), first.minusHigh);
-			if (!isLong) return e.assign(x0, e.mul(rest, step));
-			// x^2 = first + second + third. m q has made the lowest word zero, and n q does it with the next one, t. `step` divides the rest by W^2.
+			// rest = x0^2 - m q0. `step` is 1 or 2, divided by W for one word and by W^2 for two.
+			const rest = e.sub(subExactly(first.low, m, q0), first.minusHigh);
+			if (!hasTwoWords) return e.assign(x0, e.mul(rest, step));
+			// x^2 = first + second + third. Subtracting m q has cleared word 0, and subtracting n q clears t, which is word 1.
 			const second = split(x0, e.add(x1, x1), 2);
 			const third = split(x1, x1, 3);
 			const mq = split(m, q1, 2);
 			const t = e.add(rest, e.sub(second.low, mq.low));
 			const n = split(t, v, 2).low;
 			const nq = split(n, q1, 3);
-			const r0 = e.add(e.add(e.sub(mq.minusHigh, second.minusHigh), third.low), e.sub(multiple(t, n, q0), nq.low));
+			const r0 = e.add(e.add(e.sub(mq.minusHigh, second.minusHigh), third.low), e.sub(subExactly(t, n, q0), nq.low));
 			e.assign(x0, e.mul(r0, step));
 			e.assign(x1, e.mul(e.sub(nq.minusHigh, third.minusHigh), step));
 		};

@@ -1,89 +1,87 @@
-// Emits the transform across the L lanes of a row. A row is a polynomial modulo y^(L CL) - zeta, whose coefficients fill lane 0, then lane 1, and so on.
-// Mixing replaces it by L polynomials modulo y^CL - zeta(l), one in each lane, where zeta(l) are the L-th roots of zeta. For this, lane l gets the sum of
-// z[j] * zeta(l)^j over all lanes j of the same vector. Unmixing is the inverse, times L. For letters and terms see ../kernel.ts. transform/roots.ts fills
-// the tables of lane roots.
+// Emits the one stage of the FFT that works across the L lanes of a vector; in all other stages each lane is independent. The row pass (row-pass.ts) "mixes"
+// the lanes of a row before its other stages, and "unmixes" them after the inverse stages.
+//
+// A row of CL complex vectors is a polynomial modulo y^(L CL) - zeta, whose coefficients fill lane 0, then lane 1, and so on. Mixing splits it into its
+// remainders modulo y^CL - zeta(l), one for each lane l, where the zeta(l) are the L-th roots of zeta. For each vector z, this means:
+//
+//   lane l := z[0] + z[1] zeta(l) + z[2] zeta(l)^2 + ... + z[L - 1] zeta(l)^(L - 1)
+//
+// Unmixing is the inverse, times L. The mirror row of a row has the conjugate zeta, and stores its results in reverse order of lanes, so that conjugate
+// points end up in the same lane. The host computes the powers of zeta(l), the lane roots (../../transform/roots.ts).
 import { CONSTANTS } from "../kernel.ts";
-import { add, eachPart, mul, sub } from "./complex.ts";
+import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";
-import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
+import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * Emits mixLanes() and unmixLanes(), which process a row at p with the lane roots at `roots`. unmixLanesMirrored() does this for mirror rows, whose
- * lanes are in reverse order. Machine code meanwhile prefetches the row at `ahead`, half of it in each function.
+ * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the row at p, and with 8 lanes also mixLanesMirrored(). Machine code meanwhile prefetches
+ * half a row's worth of bytes at `nextRow`.
  */
 export function emitLaneMixing(e: Emitter): void {
 	if (e.wide) return emitWideMixing(e);
-	if (e.native) emitMixingOfPairs(e);
-	else emitMixing(e);
+	if (e.native) emitAvx2Mixing(e);
+	else emitPortableMixing(e);
 	emitUnmixing(e, "unmixLanes", (lane) => lane);
 	emitUnmixing(e, "unmixLanesMirrored", (lane) => e.lanes - 1 - lane);
 }
 
-/** For WebAssembly. It uses broadcast loads, because V8's revectorizer cannot join shuffles that cross the halves of a vector. */
-function emitMixing(e: Emitter): void {
+/** For WebAssembly: the formula as it stands. Each z[j] is a broadcast load, because V8 cannot form 256-bit shuffles that cross the halves of a vector. */
+function emitPortableMixing(e: Emitter): void {
 	const { lanes } = e;
-	const others = Array.from({ length: lanes - 1 }, (_, j) => j + 1);
-	e.block("function mixLanes(p: usize, columns: i32, roots: usize, ahead: usize): void", () => {
-		const roots = others.map((j) => e.loadComplex("roots", (j - 1) * 2 * lanes));
+	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
+		const powers = range(lanes - 1).map((i) => e.loadComplex("roots", i * 2 * lanes));
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-			let re = e.broadcast("p", 0);
-			let im = e.broadcast("p", lanes);
-			for (const j of others) {
-				const zRe = e.broadcast("p", j);
-				const zIm = e.broadcast("p", lanes + j);
-				const root = at(roots, j - 1);
-				re = e.subProduct(e.addProduct(re, root.re, zRe), root.im, zIm);
-				im = e.addProduct(e.addProduct(im, root.re, zIm), root.im, zRe);
-			}
-			e.storeComplex("p", { re, im });
+			let sum = broadcastLane(e, 0);
+			for (const [i, power] of powers.entries()) sum = addMul(e, sum, power, broadcastLane(e, i + 1));
+			e.storeComplex("p", sum);
 			e.line(`p += ${e.complexBytes};`);
 		});
 	});
 }
 
+/** Loads one lane of the complex vector at p into all lanes. */
+function broadcastLane(e: Emitter, lane: number): Complex {
+	return { re: e.broadcast("p", lane), im: e.broadcast("p", e.lanes + lane) };
+}
+
 /**
- * For machine code with 4 lanes, which computes (z[0] + z[2] zeta^2) + zeta (z[1] + z[3] zeta^2). Each half of a register computes both sums in
- * brackets side by side, for two of the four results.
+ * For machine code with 4 lanes: (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). Lanes 0 and 1 have the same zeta(l)^2, as have lanes 2 and
+ * 3. So each half of a register computes the two brackets once, side by side.
  */
-function emitMixingOfPairs(e: Emitter): void {
-	e.block("function mixLanes(p: usize, columns: i32, roots: usize, ahead: usize): void", () => {
+function emitAvx2Mixing(e: Emitter): void {
+	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
 		const zeta = e.loadComplex("roots");
 		const square = e.loadComplex("roots", 2 * e.lanes);
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-			e.prefetch("ahead", 0);
-			const [re, re2, im, im2] = [0, 2, 4, 6].map((place) => e.load("p", place, "pair")) as [Vector, Vector, Vector, Vector];
-			const sums = {
-				re: e.subProduct(e.addProduct(re, square.re, re2), square.im, im2),
-				im: e.addProduct(e.addProduct(im, square.re, im2), square.im, re2),
-			};
-			const even = eachPart(sums, (part) => e.operation("evenLanes", part));
-			const odd = eachPart(sums, (part) => e.operation("oddLanes", part));
-			e.storeComplex("p", {
-				re: e.subProduct(e.addProduct(even.re, zeta.re, odd.re), zeta.im, odd.im),
-				im: e.addProduct(e.addProduct(even.im, zeta.re, odd.im), zeta.im, odd.re),
-			});
-			e.line(`p += ${e.complexBytes}; ahead += ${e.complexBytes / 2};`);
+			e.prefetch("nextRow", 0);
+			const [re, re2, im, im2] = [0, 2, 4, 6].map((offset) => e.load("p", offset, "pair")) as [Vector, Vector, Vector, Vector];
+			const brackets = addMul(e, { re, im }, square, { re: re2, im: im2 });
+			const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
+			const second = mapParts(brackets, (part) => e.operation("oddLanes", part));
+			e.storeComplex("p", addMul(e, first, zeta, second));
+			e.line(`p += ${e.complexBytes}; nextRow += ${e.complexBytes / 2};`);
 		});
 	});
 }
 
-/** For 2 or 4 lanes. Since zeta(l) = zeta(0) * (1, -1, i, -i)[l], this needs only sums, signs and one multiplication. */
+/**
+ * For 2 or 4 lanes. As zeta(l) is zeta(0) times 1, -1, i and -i, lane j becomes zeta(0)^-j (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The vectors of
+ * signs are (1, -1, 1, -1), and the real and imaginary parts of i^j.
+ */
 function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number): void {
 	const { lanes } = e;
-	e.block(`function ${name}(p: usize, columns: i32, roots: usize, ahead: usize): void`, () => {
+	e.block(`function ${name}(p: usize, columns: i32, roots: usize, nextRow: usize): void`, () => {
 		const alternating = e.load("g_constants", CONSTANTS.signs);
 		const evenSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + lanes) : undefined;
 		const oddSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + 2 * lanes) : undefined;
 		const root = e.loadComplex("roots", (lanes - 1) * 2 * lanes);
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-			e.prefetch("ahead", 0);
-			const lane = (l: number): Complex => ({ re: e.broadcast("p", laneOf(l)), im: e.broadcast("p", lanes + laneOf(l)) });
-			const z0 = lane(0);
-			const z1 = lane(1);
-			let sum: Complex = { re: e.addProduct(z0.re, alternating, z1.re), im: e.addProduct(z0.im, alternating, z1.im) };
+			e.prefetch("nextRow", 0);
+			const z0 = broadcastLane(e, laneOf(0));
+			let sum = addScaled(e, z0, alternating, broadcastLane(e, laneOf(1)));
 			if (evenSigns !== undefined && oddSigns !== undefined) {
-				const z2 = lane(2);
-				const z3 = lane(3);
+				const z2 = broadcastLane(e, laneOf(2));
+				const z3 = broadcastLane(e, laneOf(3));
 				const s = add(e, z2, z3);
 				const d = sub(e, z2, z3);
 				sum = {
@@ -93,62 +91,59 @@ function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number
 			}
 			e.storeComplex("p", mul(e, root, sum));
 			e.line(`p += ${e.complexBytes};`);
-			if (e.native) e.line(`ahead += ${e.complexBytes / 2};`);
+			if (e.native) e.line(`nextRow += ${e.complexBytes / 2};`);
 		});
 	});
 }
 
-/** Vectors of 8 lanes in an iteration of the loop: a whole row of 4, or a part of a longer row. */
-const VECTORS_AT_ONCE = [4, 16] as const;
+/** The loop for 8 lanes is unrolled for a whole row of 4 vectors, and for 16 vectors of a longer row. */
+const UNROLL_COUNTS = [4, 16] as const;
 /** Operations between the starts of two interleaved vectors. Measured: fewer, or twice as many, are up to 3 % slower. */
-const BEHIND = 4;
+const LAG = 4;
 
 /**
- * For 8 lanes. Mirror rows need the conjugate transform, which is the same code with real and imaginary parts swapped. One function for all rows
- * stays in the processor's cache of decoded instructions.
+ * For 8 lanes. Mirror rows need the conjugate transform, which is the same code with the pointers to the real and the imaginary parts swapped. Sharing the
+ * code helps it to stay in the processor's cache of decoded instructions.
  */
 function emitWideMixing(e: Emitter): void {
-	const [few, many] = VECTORS_AT_ONCE;
+	const [few, many] = UNROLL_COUNTS;
 	const imaginary = `p + ${e.complexBytes / 2}`;
 	for (const direction of ["forward", "inverse"] as const) {
 		const name = direction === "forward" ? "mixLanes" : "unmixLanes";
-		for (const count of VECTORS_AT_ONCE) emitMixingOf(e, count, `${name}${count}`, direction);
-		for (const [suffix, parts] of [
-			["", `p, ${imaginary}`],
-			["Mirrored", `${imaginary}, p`],
-		])
+		for (const count of UNROLL_COUNTS) emitUnrolledMixing(e, count, `${name}${count}`, direction);
+		for (const [suffix, parts] of Object.entries({ "": `p, ${imaginary}`, Mirrored: `${imaginary}, p` }))
 			e.line(`
-function ${name}${suffix}(p: usize, columns: i32, roots: usize, ahead: usize): void {
-	if (columns < ${many}) ${name}${few}(${parts}, columns, roots, ahead);
-	else ${name}${many}(${parts}, columns, roots, ahead);
+function ${name}${suffix}(p: usize, columns: i32, roots: usize, nextRow: usize): void {
+	if (columns < ${many}) ${name}${few}(${parts}, columns, roots, nextRow);
+	else ${name}${many}(${parts}, columns, roots, nextRow);
 }`);
 	}
 }
 
-function emitMixingOf(e: Emitter, count: number, name: string, direction: Direction): void {
-	e.block(`function ${name}(re: usize, im: usize, columns: i32, roots: usize, ahead: usize): void`, () => {
+function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: Direction): void {
+	e.block(`function ${name}(re: usize, im: usize, columns: i32, roots: usize, nextRow: usize): void`, () => {
 		const mixer = laneMixer(e);
 		const roots = mixer.loadRoots(direction, "roots");
 		const mixVector = (vector: number): void => {
-			const place = vector * 2 * e.lanes;
-			e.prefetch("ahead", (vector * e.complexBytes) / 2);
-			const { re, im } = mixer.mix({ re: e.load("re", place), im: e.load("im", place) }, roots);
-			e.store("re", re, place);
-			e.store("im", im, place);
+			const offset = vector * 2 * e.lanes;
+			e.prefetch("nextRow", (vector * e.complexBytes) / 2);
+			const { re, im } = mixer.mix({ re: e.load("re", offset), im: e.load("im", offset) }, roots);
+			e.store("re", re, offset);
+			e.store("im", im, offset);
 		};
 		e.block(`for (let v: i32 = 0; v < columns; v += ${count})`, () => {
-			const vectors = Array.from({ length: count }, (_, vector) => () => mixVector(vector));
-			e.byTurns(vectors, BEHIND);
+			const vectors = range(count).map((vector) => () => mixVector(vector));
+			e.interleave(vectors, LAG);
 			const bytes = count * e.complexBytes;
-			e.line(`re += ${bytes}; im += ${bytes}; ahead += ${bytes / 2};`);
+			e.line(`re += ${bytes}; im += ${bytes}; nextRow += ${bytes / 2};`);
 		});
 	});
 }
 
-/** Lanes 3 and 7: their difference is multiplied by i between the second exchange and the third. */
-const TURNED_LANES = 0b1000_1000;
+/** Lanes 3 and 7, which have the twiddle i between the second and the third exchange. */
+const ROTATED_LANES = 0b1000_1000;
 
-/** A row's lane roots in one direction: for each lane l, the factors for the number in this lane and for the one in lane l ^ 4. */
+/** A row's lane roots for one direction. In lane l, `own` is the factor for z[l], and `other` the factor for z[l ^ 4]. */
 interface LaneRoots {
 	readonly direction: Direction;
 	readonly own: Complex;
@@ -159,34 +154,30 @@ interface LaneRoots {
 export type LaneMixer = ReturnType<typeof laneMixer>;
 
 /**
- * Mixing 8 lanes multiplies z[l] by Z[l] = zeta(0)^l, and then does a DFT of 8 points across the lanes. This takes three exchanges, of lanes l and l ^ 4,
- * l ^ 2, l ^ 1, and leaves the results in bit-reversed order. The first exchange includes the multiplication: for l < 4, lane l gets Z[l] z[l] +
- * Z[l + 4] z[l + 4], and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing does the reverse.
- *
- * Emits the constants for this, and returns functions that emit the rest.
+ * Emits the constants for mixing 8 lanes, and returns functions that emit the rest. Mixing multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2
+ * FFT of 8 points. Its three stages are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1. The first one includes the
+ * multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4], and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
  */
 export function laneMixer(e: Emitter) {
 	const signs1 = e.load("g_constants", CONSTANTS.signs);
 	const signs2 = e.load("g_constants", CONSTANTS.signs + e.lanes);
-	const turned = e.constantMask(TURNED_LANES);
+	const rotated = e.constantMask(ROTATED_LANES);
 
-	const swap = (z: Complex, lanes: "swapHalves" | "swapPairs" | "swapNeighbours") => eachPart(z, (part) => e.operation(lanes, part));
-	/** Sums and differences of the swapped lanes. signs: 1 in the lanes of the sums, -1 in those of the differences. */
-	const exchange = (z: Complex, swapped: Complex, signs: Vector): Complex => {
-		return { re: e.addProduct(swapped.re, signs, z.re), im: e.addProduct(swapped.im, signs, z.im) };
-	};
-	/** An exchange whose differences in the turned lanes are multiplied by i (forward) or -i. */
-	const exchangeTurned = (z: Complex, swapped: Complex, signs: Vector, direction: Direction): Complex => {
-		const { re, im } = exchange(z, swapped, signs);
-		const [a, b] = direction === "forward" ? [z, swapped] : [swapped, z];
-		return { re: e.where(turned, re, "sub", a.im, b.im), im: e.where(turned, im, "sub", b.re, a.re) };
+	/** Butterflies between the lanes that the operation swaps. The signs are 1 in the lanes that get the sums, and -1 in the others. */
+	const exchange = (z: Complex, operation: "swapPairs" | "swapNeighbours", rotation?: Direction): Complex => {
+		const swapped = mapParts(z, (part) => e.operation(operation, part));
+		const result = addScaled(e, swapped, operation === "swapPairs" ? signs2 : signs1, z);
+		if (rotation === undefined) return result;
+		// The differences in ROTATED_LANES are computed again, times i (forward) or -i.
+		const [a, b] = rotation === "forward" ? [z, swapped] : [swapped, z];
+		return { re: e.where(rotated, result.re, "sub", a.im, b.im), im: e.where(rotated, result.im, "sub", b.re, a.re) };
 	};
 	/** own * z + other * (z with its halves swapped) */
 	const exchangeHalves = (z: Complex, { own, other }: LaneRoots): Complex => {
-		const swapped = swap(z, "swapHalves");
+		const swapped = mapParts(z, (part) => e.operation("swapHalves", part));
 		const product = { re: e.mul(own.re, z.re), im: e.mul(own.re, z.im) };
 		const first = { re: e.subProduct(product.re, own.im, z.im), im: e.addProduct(product.im, own.im, z.re) };
-		const second = { re: e.addProduct(first.re, other.re, swapped.re), im: e.addProduct(first.im, other.re, swapped.im) };
+		const second = addScaled(e, first, other.re, swapped);
 		return { re: e.subProduct(second.re, other.im, swapped.im), im: e.addProduct(second.im, other.im, swapped.re) };
 	};
 
@@ -203,12 +194,11 @@ export function laneMixer(e: Emitter) {
 			const flip = ({ re, im }: Complex): Complex => (isMirrored ? { re: im, im: re } : { re, im });
 			const z = flip(vector);
 			if (direction === "forward") {
-				const halves = exchangeHalves(z, roots);
-				const pairs = exchangeTurned(halves, swap(halves, "swapPairs"), signs2, direction);
-				return flip(exchange(pairs, swap(pairs, "swapNeighbours"), signs1));
+				const afterPairs = exchange(exchangeHalves(z, roots), "swapPairs", direction);
+				return flip(exchange(afterPairs, "swapNeighbours"));
 			}
-			const neighbours = exchangeTurned(z, swap(z, "swapNeighbours"), signs1, direction);
-			return flip(exchangeHalves(exchange(neighbours, swap(neighbours, "swapPairs"), signs2), roots));
+			const afterPairs = exchange(exchange(z, "swapNeighbours", direction), "swapPairs");
+			return flip(exchangeHalves(afterPairs, roots));
 		},
 	};
 }

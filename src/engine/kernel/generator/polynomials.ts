@@ -1,18 +1,21 @@
-// Emits convolve(), which multiplies polynomials whose coefficients are residues (docs/ARITHMETIC.md, section 10). Residues are multiplied point by
-// point of their transforms, so for each point this is a product of polynomials with complex coefficients. A second transform, over the coefficients,
-// computes it with the stages of the column pass: each coefficient is a "row" of this transform.
+// Emits convolve(), which multiplies two polynomials whose coefficients are residues modulo 2^p - 1. Stage 2 of P-1 factoring needs this
+// (docs/ARITHMETIC.md, section 10). Each coefficient is stored in a slot as its complete FFT, in which residues are multiplied point by point. So at each
+// point there are two polynomials with complex coefficients, and a second FFT, over the coefficients, multiplies them. For a few points at a time:
 //
-// The work area has a row for each coefficient: the points of some nodes, followed by those of their mirror nodes. A point can be multiplied only together
-// with its mirror image, which has the conjugate root in both transforms. After the second transform, the mirror images of the points in row j are in the
-// second half of row m, where m is the field `mirror` of entry j (POLYNOMIAL). Letters and terms: see ../kernel.ts.
-// The emitted code calls functions that column-pass.ts, row-pass.ts and special-rows.ts emit.
-import { loadTriple, nodeTwiddles, TRIPLE_BYTES } from "./dft.ts";
+//   copy the points of all coefficients into a work area, one row for each coefficient  ->  FFT along the columns of this area, for both polynomials
+//   ->  multiply point by point  ->  inverse FFT  ->  copy the points into the result's slots
+//
+// A point can be multiplied only together with its mirror point, which has the conjugate root in both FFTs (point-product.ts). So each row of the work area
+// has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the mirror points of row j are in the
+// second half of another row, which entry j of the POLYNOMIAL record names. The emitted code uses functions of column-pass.ts, row-pass.ts and special-rows.ts.
 import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
-import { ODD_RADICES } from "../points.ts";
+import { oddStageCall } from "./column-pass.ts";
+import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { LEAVES, loadNode, multiplyNodes, storeNode } from "./point-product.ts";
 
 export function emitPolynomials(e: Emitter): void {
+	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same exports.
 	if (e.independentLanes) {
 		e.line("export function convolve(count: i32, oddRadix: i32, part: i32): void {}", "export function settle(): void {}");
 		return;
@@ -22,7 +25,7 @@ export function emitPolynomials(e: Emitter): void {
 	emitTransforms(e);
 	emitConvolution(e);
 	e.line(`
-/** Does the inverse row pass for a number whose rows are completely transformed, and then a column pass, which leaves a normal residue. */
+/** Makes a normal residue of a coefficient of the result: transforms its rows back, and does a column pass, which carries. */
 export function settle(): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const p = g_main + specialRow(s) * g_pitch;
@@ -39,7 +42,7 @@ export function settle(): void {
 }`);
 }
 
-/** Emits copyPoints(), which multiplies by a number on the way, and clearPoints(). */
+/** Emits copyPoints(), which also multiplies by the double at `scale`, and clearPoints(). */
 function emitCopying(e: Emitter): void {
 	e.block("function copyPoints(from: usize, to: usize, bytes: usize, scale: usize): void", () => {
 		const scale = e.broadcast("scale");
@@ -60,86 +63,81 @@ function emitCopying(e: Emitter): void {
 	});
 }
 
-/** Emits multiplyPoints(), which multiplies the nodes from p on, and their mirror nodes before m, by those of the second polynomial. */
+/** Emits multiplyPoints(), which multiplies the nodes that start at p, and their mirror nodes that end at m, by those at p2 and m2. */
 function emitPointProducts(e: Emitter): void {
 	const nodeBytes = LEAVES.length * e.complexBytes;
 	e.block("function multiplyPoints(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void", () => {
-		const rowTwiddles = loadTriple(e, "rowTwiddles");
+		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 		const quarter = e.constant(0.25);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 			e.line(`m -= ${nodeBytes}; m2 -= ${nodeBytes};`);
 			const [root] = nodeTwiddles(e, "roots", rowTwiddles);
 			const points = loadNode(e, "p");
 			const mirrors = loadNode(e, "m");
-			multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, { quarter, root });
+			multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
 			storeNode(e, "p", points);
 			storeNode(e, "m", mirrors);
-			e.line(`p += ${nodeBytes}; p2 += ${nodeBytes}; roots += ${TRIPLE_BYTES};`);
+			e.line(`p += ${nodeBytes}; p2 += ${nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 		});
 	});
 }
 
 /** Emits the copying between the coefficients' slots and the work area, and the transform over the coefficients with its inverse. */
 function emitTransforms(e: Emitter): void {
-	const oddStage = (direction: "Forward" | "Inverse"): string => {
-		const cases = ODD_RADICES.map(
-			(radix) => `case ${radix}: column${direction}Stage${radix}(place, 1, rows, stride, stride, roots); break;`,
-		);
-		return `switch (oddRadix) { ${cases.join(" ")} }`;
-	};
 	e.line(`
 /**
- * Copies the points at the offsets \`place\` and \`mirror\` of all slots of a polynomial into the work area. For the result it copies them back, times
- * 1 / n. which: the polynomial, by its offset in an entry of POLYNOMIAL.
+ * Copies \`bytes\` bytes at \`offset\` and at \`mirror\` from the slot of each coefficient into the work area. For the result it copies them back, divided by
+ * \`count\`. \`polynomial\` is POLYNOMIAL.first, second or result.
  */
-function movePoints(which: i32, place: usize, mirror: usize, bytes: usize, area: usize, count: i32): void {
+function movePoints(polynomial: i32, offset: usize, mirror: usize, bytes: usize, area: usize, count: i32): void {
 	const scale = g_polynomial + ${POLYNOMIAL.scale}; const one = g_polynomial + ${POLYNOMIAL.one};
-	let entry: usize = g_polynomial + ${POLYNOMIAL.entries} + which;
+	let entry: usize = g_polynomial + ${POLYNOMIAL.entries} + polynomial;
 	for (let i: i32 = 0; i < count; i++) {
-		const number = load<i32>(entry); const slot: usize = number; const home: usize = g_slots + slot * g_slotBytes;
-		if (which == ${POLYNOMIAL.result}) {
-			if (number >= 0) {
-				copyPoints(area, home + place, bytes, scale);
-				copyPoints(area + bytes, home + mirror, bytes, scale);
+		const slotIndex = load<i32>(entry); const slot: usize = slotIndex; const matrix: usize = g_slots + slot * g_slotBytes;
+		if (polynomial == ${POLYNOMIAL.result}) {
+			if (slotIndex >= 0) {
+				copyPoints(area, matrix + offset, bytes, scale);
+				copyPoints(area + bytes, matrix + mirror, bytes, scale);
 			}
-		} else if (number < 0) clearPoints(area, 2 * bytes);
+		} else if (slotIndex < 0) clearPoints(area, 2 * bytes);
 		else {
-			copyPoints(home + place, area, bytes, one);
-			copyPoints(home + mirror, area + bytes, bytes, one);
+			copyPoints(matrix + offset, area, bytes, one);
+			copyPoints(matrix + mirror, area + bytes, bytes, one);
 		}
 		entry += ${POLYNOMIAL.entryBytes}; area += 2 * bytes;
 	}
 }
-function transformPolynomial(place: usize, count: i32, oddRadix: i32, stride: usize): void {
+/** The FFT over the \`count\` rows of the work area at \`area\`: an odd stage unless oddRadix is 1, then stages of radix 4. */
+function transformPolynomial(area: usize, count: i32, oddRadix: i32, stride: usize): void {
 	let rows: i32 = count / oddRadix; let nodes: i32 = oddRadix; let roots: usize = g_polynomialRoots;
-	${oddStage("Forward")}
+	${oddStageCall("forward", "oddRadix", "area, 1, rows, stride, stride, roots")}
 	roots += (oddRadix - 1) * ${2 * BYTES_PER_DOUBLE};
 	while (rows > 1) {
 		rows = rows / 4;
-		columnForwardStage4(place, nodes, rows, stride, stride, roots);
-		roots += nodes * ${TRIPLE_BYTES}; nodes = nodes * 4;
+		columnForwardStage4(area, nodes, rows, stride, stride, roots);
+		roots += nodes * ${TWIDDLES_BYTES}; nodes = nodes * 4;
 	}
 }
-function inverseTransformPolynomial(place: usize, count: i32, oddRadix: i32, stride: usize): void {
+function inverseTransformPolynomial(area: usize, count: i32, oddRadix: i32, stride: usize): void {
 	let rows: i32 = 1; let nodes: i32 = count / 4; let roots: usize = g_polynomialRoots + (count - 1) * ${2 * BYTES_PER_DOUBLE};
 	while (nodes >= oddRadix) {
-		roots -= nodes * ${TRIPLE_BYTES};
-		columnInverseStage4(place, nodes, rows, stride, stride, roots);
+		roots -= nodes * ${TWIDDLES_BYTES};
+		columnInverseStage4(area, nodes, rows, stride, stride, roots);
 		rows = rows * 4; nodes = nodes / 4;
 	}
 	roots = g_polynomialRoots;
-	${oddStage("Inverse")}
+	${oddStageCall("inverse", "oddRadix", "area, 1, rows, stride, stride, roots")}
 }`);
 }
 
-/** In the emitted code, `area` has the first polynomial and then the result, and `area2` the second one. */
+/** In the emitted code, `area` holds the first polynomial and later the result, and `area2` the second one. `count` is the number of coefficients. */
 function emitConvolution(e: Emitter): void {
 	const nodeBytes = LEAVES.length * e.complexBytes;
 	const { first, second, result, entries, mirror, entryBytes } = POLYNOMIAL;
 	e.line(`
 export function convolve(count: i32, oddRadix: i32, part: i32): void {
 	const nodes: i32 = g_columns / 4; const area = g_polynomialArea; const twiddleBytes: i32 = ${3 * e.complexBytes};
-	/** As many as fit the cache, four times for each coefficient: the nodes and mirror nodes of both polynomials. */
+	// The work area should fit the cache. For each coefficient it has the nodes and the mirror nodes of both polynomials.
 	let nodesAtOnce: i32 = nodes;
 	while (nodesAtOnce > 1 && count * nodesAtOnce > ${POLYNOMIAL_CACHE_BYTES / 4 / nodeBytes}) nodesAtOnce = nodesAtOnce / 2;
 	const half: usize = nodesAtOnce * ${nodeBytes}; const stride: usize = 2 * half; const area2: usize = area + count * stride;
@@ -148,39 +146,39 @@ export function convolve(count: i32, oddRadix: i32, part: i32): void {
 		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 		const rowTwiddles = rowTwiddlesOf(r) + (g_rowStages - 1) * twiddleBytes;
 		for (let node: i32 = 0; node < nodes; node += nodesAtOnce) {
-			const place: usize = r * g_pitch + node * ${nodeBytes};
-			const mirrorPlace: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${nodeBytes};
-			movePoints(${first}, place, mirrorPlace, half, area, count);
+			const offset: usize = r * g_pitch + node * ${nodeBytes};
+			const mirrorOffset: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${nodeBytes};
+			movePoints(${first}, offset, mirrorOffset, half, area, count);
 			transformPolynomial(area, count, oddRadix, stride);
-			movePoints(${second}, place, mirrorPlace, half, area2, count);
+			movePoints(${second}, offset, mirrorOffset, half, area2, count);
 			transformPolynomial(area2, count, oddRadix, stride);
 			for (let j: i32 = 0; j < count; j++) {
 				const mirrorEnd: usize = (load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror}) + 1) * stride;
 				multiplyPoints(
 					area + j * stride, area + mirrorEnd, area2 + j * stride, area2 + mirrorEnd,
-					nodesAtOnce, g_rowRoots + node * ${TRIPLE_BYTES}, rowTwiddles);
+					nodesAtOnce, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 			}
 			inverseTransformPolynomial(area, count, oddRadix, stride);
-			movePoints(${result}, place, mirrorPlace, half, area, count);
+			movePoints(${result}, offset, mirrorOffset, half, area, count);
 		}
 	}
 	if (part == 0) for (let s: i32 = 0; s < g_specialRows; s++) convolveSpecialRow(s, count, oddRadix);
 }
-/** Does this for all points of special row s at once, since they include their mirror points. */
+/** The same for special row s, a row that contains its own mirror points. It is processed as a whole, with copies of the mirror points in four spare rows. */
 function convolveSpecialRow(s: i32, count: i32, oddRadix: i32): void {
 	const rowBytes: usize = g_columns * ${e.complexBytes}; const half: usize = g_columns * ${e.complexBytes / 2};
-	const place: usize = specialRow(s) * g_pitch;
+	const offset: usize = specialRow(s) * g_pitch;
 	const area: usize = g_polynomialArea; const area2: usize = area + count * rowBytes;
 	const weights: usize = g_specialWeights + s * g_columns * ${e.complexBytes};
 	const mirrorsOfJ: usize = area2 + count * rowBytes; const mirrorsOfJ2 = mirrorsOfJ + rowBytes;
 	const mirrorsOfM = mirrorsOfJ2 + rowBytes; const mirrorsOfM2 = mirrorsOfM + rowBytes;
-	movePoints(${first}, place, place + half, half, area, count);
+	movePoints(${first}, offset, offset + half, half, area, count);
 	transformPolynomial(area, count, oddRadix, rowBytes);
-	movePoints(${second}, place, place + half, half, area2, count);
+	movePoints(${second}, offset, offset + half, half, area2, count);
 	transformPolynomial(area2, count, oddRadix, rowBytes);
 	for (let j: i32 = 0; j < count; j++) {
 		const m = load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror});
-		// The points of entries j and m are each other's mirror images. They are copied before the products overwrite them.
+		// Rows j and m contain each other's mirror points. They are copied before the products overwrite them.
 		if (m < j) continue;
 		gatherMirror(area + m * rowBytes, s, mirrorsOfJ); gatherMirror(area2 + m * rowBytes, s, mirrorsOfJ2);
 		gatherMirror(area + j * rowBytes, s, mirrorsOfM); gatherMirror(area2 + j * rowBytes, s, mirrorsOfM2);
@@ -188,6 +186,6 @@ function convolveSpecialRow(s: i32, count: i32, oddRadix: i32): void {
 		if (m > j) specialMultiply(area + m * rowBytes, mirrorsOfM, area2 + m * rowBytes, mirrorsOfM2, weights);
 	}
 	inverseTransformPolynomial(area, count, oddRadix, rowBytes);
-	movePoints(${result}, place, place + half, half, area, count);
+	movePoints(${result}, offset, offset + half, half, area, count);
 }`);
 }

@@ -1,11 +1,17 @@
-// Emits processSpecialRows(), the row pass for the one or two rows that contain their own mirror points: row 0 (zeta = 1) and, if R is even, another one
-// (zeta = -1). Letters and terms: see ../kernel.ts; names in the emitted code: see row-pass.ts.
+// Emits processSpecialRows(), the row pass (transform, square, transform back) for the rows that have no partner. To square the point at the root zeta, the
+// kernel needs its mirror point at conj(zeta) (point-product.ts). That is usually in another row, but one or two special rows contain their own:
 //
-// Kernels for one residue copy the mirror image of each point to the same place of a spare row, and then multiply vector by vector. WebAssembly finds the
-// mirror images with an index table. Machine code moves whole vectors. Kernels with independent lanes need no copies: a node's mirror image is another node.
-import { transformNode, TRIPLE_BYTES } from "./dft.ts";
-import { at, BYTES_PER_DOUBLE, type Complex, type Emitter } from "./emitter.ts";
-import { firstLaneReplacer, mirrorLanes } from "./mirror-lanes.ts";
+//   s = 0   row 0, a polynomial modulo y^n - 1. Points 0 and 1 are their own mirrors. Each octave (points 2-3, 4-7, 8-15 ...) is its own mirror in reverse.
+//   s = 1   the row modulo y^n + 1, if the number of rows is even. The whole row is its own mirror in reverse.
+//
+// The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and the kernel first copies all
+// mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
+//
+// In the emitted code, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier.
+import { CONSTANTS } from "../kernel.ts";
+import { mapParts } from "./complex.ts";
+import { transformNode, TWIDDLES_BYTES } from "./dft.ts";
+import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { IS_SQUARING, LEAVES, loadNode, POINT_OPERATIONS, type PointOperation, pointProduct, storeNode } from "./point-product.ts";
 
 export function emitSpecialRows(e: Emitter): void {
@@ -18,7 +24,7 @@ function emitRowsOfOneResidue(e: Emitter): void {
 	else emitIndexedGathering(e);
 	for (const operation of POINT_OPERATIONS) emitSpecialPoints(e, operation);
 	const squareWithin = `
-		// If the second special row has at least two nodes, its second half contains the mirror images of the first half.
+		// A shortcut without copies: the two halves of special row 1 are squared like a pair of rows.
 		if (${IS_SQUARING} && s == 1 && g_rowStages > 1) {
 			const stages = g_rowStages - 1;
 			forwardRow(p, r, stages, p);
@@ -46,7 +52,7 @@ function processSpecialRows(operation: i32): void {
 `);
 }
 
-/** Emits gatherMirror(), which copies the mirror image of each point of special row s to the place of that point in `target`. */
+/** Emits gatherMirror(), which copies the mirror points of special row s to `target`. WebAssembly looks each one up in a table. */
 function emitIndexedGathering(e: Emitter): void {
 	const copyLane = (lane: number): string => `
 		const m${lane} = p + load<u32>(mirrors, ${lane * 4});
@@ -56,13 +62,13 @@ function emitIndexedGathering(e: Emitter): void {
 function gatherMirror(p: usize, s: i32, target: usize): void {
 	let mirrors: usize = g_specialMirrors + s * g_columns * ${e.lanes * 4};
 	for (let v: i32 = 0; v < g_columns; v++) {
-		${Array.from({ length: e.lanes }, (_, lane) => copyLane(lane)).join("")}
+		${range(e.lanes).map(copyLane).join("")}
 		mirrors += ${e.lanes * 4}; target += ${e.complexBytes};
 	}
 }`);
 }
 
-/** The same in machine code. The mirror images of vector i are in vector i from the end, in other lanes. Only lane 0 of row 0 needs the index table. */
+/** The same in machine code. The mirror points of vector i are in other lanes of the i-th vector from the end. Only lane 0 of row 0 needs the table. */
 function emitVectorGathering(e: Emitter): void {
 	for (const special of [0, 1]) {
 		e.block(`function gatherMirror${special}(p: usize, target: usize, mirrors: usize): void`, () => {
@@ -84,7 +90,26 @@ function gatherMirror(p: usize, s: i32, target: usize): void {
 }`);
 }
 
-/** Emits the products in a special row at p, with the mirror images at m. The weights (1 + zeta) / 4 are in a table. */
+/** Returns a function that moves the mirror points in a vector of special row 0 or 1 to the lanes of their points. For machine code only. */
+export function mirrorLanes(e: Emitter, special: number): (z: Complex) => Complex {
+	if (e.wide) {
+		const lanes = e.load("g_constants", CONSTANTS.mirrorLanes + special * e.lanes);
+		return (z) => mapParts(z, (part) => e.operation("permute", lanes, part));
+	}
+	if (special === 0) return (z) => mapParts(z, (part) => e.operation("swapUpperPair", part));
+	// These two operations reverse the four lanes.
+	return (z) => mapParts(z, (part) => e.operation("innerNeighbours", e.operation("innerHalves", part)));
+}
+
+/** Returns a function that replaces lane 0 of z by lane 0 of `source`. For machine code only. */
+export function firstLaneReplacer(e: Emitter): (z: Complex, source: Complex) => Complex {
+	const mask = e.wide ? e.constantMask(1) : undefined;
+	const replace = (vector: Vector, source: Vector) =>
+		mask === undefined ? e.operation("replaceFirstLane", vector, source) : e.where(mask, vector, "copy", source);
+	return (z, source) => ({ re: replace(z.re, source.re), im: replace(z.im, source.im) });
+}
+
+/** Emits the pointwise squares or products of a special row. `weights` is the table of (1 + zeta) / 4, which their formula needs. */
 function emitSpecialPoints(e: Emitter, operation: PointOperation): void {
 	const name = operation === "square" ? "specialSquare" : "specialMultiply";
 	e.block(`function ${name}(p: usize, m: usize, p2: usize, m2: usize, weights: usize): void`, () => {
@@ -99,8 +124,8 @@ function emitSpecialPoints(e: Emitter, operation: PointOperation): void {
 }
 
 /**
- * In the row of zeta = -1, the second half of the nodes contains the mirror images of the first, in reverse order. In the row of zeta = 1, the same
- * applies to each octave: node 1, nodes 2 and 3, nodes 4 to 7, and so on. Node 0 contains its own mirror images.
+ * With a separate residue in each lane, a point is a whole vector, and four successive points form a node. rowProduct() of row-pass.ts processes a range
+ * of nodes with the mirror nodes in reverse order. That range is all of row 1, or an octave of row 0: node 1, nodes 2-3, nodes 4-7, and so on.
  */
 function emitRowsOfIndependentLanes(e: Emitter): void {
 	for (const operation of POINT_OPERATIONS) emitFirstNode(e, operation);
@@ -110,7 +135,7 @@ function processOctaves(operation: i32, p: usize, p2: usize, rowTwiddles: usize)
 	if (${IS_SQUARING}) squareFirstNode(p, 0); else multiplyFirstNode(p, p2);
 	for (let first: i32 = 1; first < g_columns / 4; first = first * 2) {
 		const start: usize = first * ${nodeBytes}; const end: usize = 2 * start;
-		rowProduct(operation, p + start, p + end, p2 + start, p2 + end, max(1, first / 2), g_rowRoots + first * ${TRIPLE_BYTES}, rowTwiddles);
+		rowProduct(operation, p + start, p + end, p2 + start, p2 + end, max(1, first / 2), g_rowRoots + first * ${TWIDDLES_BYTES}, rowTwiddles);
 	}
 }
 function processSpecialRows(operation: i32): void {
@@ -127,21 +152,20 @@ function processSpecialRows(operation: i32): void {
 `);
 }
 
-/** Emits the products of node 0 of row 0, with the points 1, -1, i and -i. 1 and -1 are their own mirror images; i and -i are each other's. */
+/** Emits the products of node 0 of row 0, with the points 1, -1, i and -i. 1 and -1 are their own mirror points; i and -i are each other's. */
 function emitFirstNode(e: Emitter, operation: PointOperation): void {
 	e.block(`function ${operation}FirstNode(p: usize, p2: usize): void`, () => {
 		const points = transformNode(e, "forward", loadNode(e, "p"));
 		const points2 = operation === "square" ? undefined : loadNode(e, "p2");
-		for (const [leaf, mirror, re, im] of [
-			[0, 0, 0.5, 0],
-			[1, 1, 0, 0],
-			[2, 3, 0.25, 0.25],
-		] as const) {
+		const multiply = (leaf: number, mirror: number, weight: { re: number; im: number }): void => {
 			const pairOf = (values: readonly Complex[]) => ({ point: at(values, leaf), mirror: at(values, mirror) });
-			const product = pointProduct(e, pairOf(points), points2 && pairOf(points2), { re: e.constant(re), im: e.constant(im) });
+			const product = pointProduct(e, pairOf(points), points2 && pairOf(points2), { re: e.constant(weight.re), im: e.constant(weight.im) });
 			points[mirror] = product.mirror;
 			points[leaf] = product.point;
-		}
+		};
+		multiply(0, 0, { re: 0.5, im: 0 });
+		multiply(1, 1, { re: 0, im: 0 });
+		multiply(2, 3, { re: 0.25, im: 0.25 });
 		storeNode(e, "p", transformNode(e, "inverse", points));
 	});
 }

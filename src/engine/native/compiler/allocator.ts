@@ -1,22 +1,23 @@
-// Register allocation for the vectors of one basic block, and the choice of instructions. When registers run out, it spills the value whose next use is
-// furthest away to the stack (L. A. Belady 1966). For example, if a, b and c occupy all registers and are read again after 2, 9 and 5 steps, b is
-// spilled.
+// The vector back end of the compiler for machine code (module.ts). It translates one basic block, a list of steps such as "t3 = t1 + t2", into AVX2 or
+// AVX-512 instructions, and allocates the registers on the way. Vectors that several blocks share have a fixed "home", either a register or a stack slot.
 //
-// It prefers values that memory still holds, because these need no store and are loaded again from there (rematerialisation). For the same reason it
-// delays each load until the value is used. Where that saves a register, an instruction reads its last operand from memory.
+// When registers run out, it spills the value whose next use is furthest away (L. A. Belady 1966): if a, b and c are read again after 2, 9 and 5 steps,
+// b loses its register. It prefers values that are still in memory, because these need no store. It also delays each load until the value is used, and
+// lets an instruction read its last operand from memory where that saves a register.
 import type { Operation } from "../../kernel/description.ts";
 import type { Assembler, Memory } from "./assembler.ts";
-import { BlockUses, type MemoryPlace, placeOf, readsOf, type Step, type Usage } from "./block.ts";
+import { BlockUses, type FunctionUsage, locationOf, type MemoryLocation, readsOf, type Step } from "./block.ts";
 
-/** A vector's place in memory: the number of a spill slot, or an address that the block names. */
-export type Place = { readonly slot: number; readonly broadcast?: false } | MemoryPlace;
-/** The number of a register, or a place in memory. */
-type VectorOperand = number | Place;
+/** Where a vector is in memory: in a spill slot on the stack, or at the address from which the block loads it. */
+export type Location = { readonly slot: number; readonly broadcast?: false } | MemoryLocation;
+/** The number of a register, or a location in memory. */
+type VectorOperand = number | Location;
 
+/** What the allocator needs from the compiler for scalar code (function.ts). */
 export interface ScalarCode {
-	/** The memory operand for a place, valid for the next instruction only. */
-	memory(place: Place): Memory;
-	/** An assignment to a scalar variable. It keeps its position among the vector instructions. */
+	/** The memory operand for a location, valid for the next instruction only. */
+	memory(location: Location): Memory;
+	/** Emits an assignment to a scalar variable. */
 	set(step: Extract<Step, { kind: "set" }>): void;
 }
 
@@ -25,21 +26,21 @@ export interface Storage {
 	/** Vector and mask registers that the block may use freely, taken from the end. */
 	readonly registers: readonly number[];
 	readonly masks: readonly number[];
-	/** Vectors and masks that live across blocks are always in the same register or spill slot, their home. */
+	/** The register or spill slot of each vector and mask that has a home. */
 	readonly homes: ReadonlyMap<string, VectorOperand>;
 	readonly slots: Slots;
 }
 
-/** Spill slots, by their numbers. */
+/** Hands out the numbers of spill slots. */
 export class Slots {
 	readonly #free: number[] = [];
 	count = 0;
 
-	take(): number {
+	allocate(): number {
 		return this.#free.pop() ?? this.count++;
 	}
 
-	give(slot: number): void {
+	release(slot: number): void {
 		this.#free.push(slot);
 	}
 }
@@ -48,57 +49,64 @@ export class Slots {
 const MASK_REGISTERS = 8;
 const ALL_LANES = 0;
 
-/** Constant masks and the `pinned` most used of the vectors that live across blocks get a register, from the highest down; the others get slots. */
-export function storageFor({ vectors, constantMasks }: Usage, pinned: number, registerCount: number): Storage {
+/** Assigns the homes. Constant masks and the first `pinned` shared vectors get registers, from the highest down. The other shared vectors get slots. */
+export function storageFor({ vectors, constantMasks }: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const slots = new Slots();
 	const homes = new Map<string, VectorOperand>(constantMasks.map((mask, i) => [mask, MASK_REGISTERS - 1 - i]));
-	vectors.forEach((vector, i) => homes.set(vector, i < pinned ? registerCount - 1 - i : { slot: slots.take() }));
+	vectors.forEach((vector, i) => homes.set(vector, i < pinned ? registerCount - 1 - i : { slot: slots.allocate() }));
 	const registers = Array.from({ length: registerCount - Math.min(pinned, vectors.length) }, (_, i) => i).toReversed();
 	const masks = Array.from({ length: MASK_REGISTERS - 1 - constantMasks.length }, (_, i) => i + 1);
 	return { homes, registers, masks, slots };
 }
 
-const COMMUTES: ReadonlySet<Operation> = new Set<Operation>(["add", "mul", "max", "and", "addIntegers", "minIntegers"]);
+const COMMUTATIVE: ReadonlySet<Operation> = new Set<Operation>(["add", "mul", "max", "and", "addIntegers", "minIntegers"]);
 
-/** The distance to the next use counts as longer by this factor if memory holds the value, too. Without it, code for AVX2 is 2 % longer. */
-const IN_MEMORY = 1.5;
+/** When choosing what to spill, the next use of a value that is still in memory counts as this much further away. Without it, code for AVX2 is 2 % longer. */
+const IN_MEMORY_FACTOR = 1.5;
 
-/** Appends the instructions for the steps of a block to x. */
-export function allocate(steps: readonly Step[], storage: Storage, x: Assembler, scalars: ScalarCode): void {
-	new Allocator(steps, storage, x, scalars).run();
+/** Removes the oldest entry from a full cache of registers, and returns its register. */
+export function evictOldest<Register>(cache: Map<string, Register>): Register {
+	const [name, register] = [...cache][0] as [string, Register];
+	cache.delete(name);
+	return register;
+}
+
+/** Appends the instructions for the steps of a block. */
+export function allocate(steps: readonly Step[], storage: Storage, asm: Assembler, scalars: ScalarCode): void {
+	new Allocator(steps, storage, asm, scalars).run();
 }
 
 class Allocator {
 	readonly #storage: Storage;
-	readonly #x: Assembler;
+	readonly #asm: Assembler;
 	readonly #scalars: ScalarCode;
 	readonly #block: BlockUses;
 	readonly #freeRegisters: number[];
-	/** The registers of values that have no home in one. */
+	/** The current registers of values whose home is not a register. */
 	readonly #registers = new Map<string, number>();
-	/** Where memory holds a value, and the last step at which it does. */
-	readonly #places = new Map<string, { readonly place: Place; readonly until: number }>();
-	/** Masks can always be loaded again: the oldest is replaced. */
+	/** The values that can be loaded from memory, and the last step at which that is possible. */
+	readonly #inMemory = new Map<string, { readonly location: Location; readonly until: number }>();
+	/** The current registers of masks, the oldest first. Masks are never spilled, because they can be loaded again. */
 	readonly #masks = new Map<string, number>();
 	#step = 0;
 	/** Registers that the current step reads. */
-	#locked = new Set<number>();
+	#lockedRegisters = new Set<number>();
 
-	constructor(steps: readonly Step[], storage: Storage, x: Assembler, scalars: ScalarCode) {
+	constructor(steps: readonly Step[], storage: Storage, asm: Assembler, scalars: ScalarCode) {
 		this.#storage = storage;
-		this.#x = x;
+		this.#asm = asm;
 		this.#scalars = scalars;
 		this.#block = new BlockUses(steps, storage.homes);
 		this.#freeRegisters = [...storage.registers];
-		for (const [name, home] of storage.homes) if (typeof home === "object") this.#noteMemory(name, home);
+		for (const [name, home] of storage.homes) if (typeof home === "object") this.#recordInMemory(name, home);
 	}
 
 	run(): void {
 		for (const [i, step] of this.#block.steps.entries()) {
 			this.#step = i;
-			this.#locked = new Set();
+			this.#lockedRegisters = new Set();
 			this.#translate(step);
-			for (const name of readsOf(step)) if (!this.#isReadLater(name)) this.#forget(name);
+			for (const name of readsOf(step)) if (!this.#isReadLater(name)) this.#free(name);
 		}
 	}
 
@@ -107,27 +115,27 @@ class Allocator {
 			case "set":
 				return this.#scalars.set(step);
 			case "prefetch":
-				return this.#x.prefetch(this.#scalars.memory(placeOf(step)));
+				return this.#asm.prefetch(this.#scalars.memory(locationOf(step)));
 			case "load":
 				return this.#delayLoad(step);
 			case "mask": {
 				const home = this.#homeRegister(step.target);
-				if (home !== undefined) return this.#x.loadMask(home, this.#scalars.memory(placeOf(step)));
-				const until = this.#block.validUntil(placeOf(step), this.#step, true);
-				if (this.#livesOn(step.target) || this.#block.lastRead(step.target) > until)
+				if (home !== undefined) return this.#asm.loadMask(home, this.#scalars.memory(locationOf(step)));
+				const until = this.#block.validUntil(locationOf(step), this.#step, true);
+				if (this.#hasHome(step.target) || this.#block.lastRead(step.target) > until)
 					throw new RangeError("a mask must be read where it was loaded");
-				return this.#noteMemory(step.target, placeOf(step));
+				return this.#recordInMemory(step.target, locationOf(step));
 			}
 			case "store":
-				return this.#store(placeOf(step), this.#inRegister(step.operands[0]));
+				return this.#store(locationOf(step), this.#toRegister(step.operands[0]));
 			case "operation":
 				return this.#operate(step.target, step.operation, step.operands);
 			case "where": {
-				const [mask, otherwise, a = "", b = ""] = step.operands;
-				const register = this.#inMaskRegister(mask);
+				const [mask, otherwise = "", a = "", b = ""] = step.operands;
+				const register = this.#toMaskRegister(mask);
 				if (step.operation === "copy") return this.#compute(step.target, "blend", [otherwise, a], register);
 				// A masked instruction leaves the other lanes of its target unchanged.
-				return this.#computeOver(step.target, step.operation, [a, b], otherwise, register);
+				return this.#computeInPlace(step.target, step.operation, [a, b], otherwise, register);
 			}
 		}
 	}
@@ -135,18 +143,18 @@ class Allocator {
 	/** Loads the value now only if it has a home, or if memory may have changed when it is used. */
 	#delayLoad(step: Extract<Step, { kind: "load" }>): void {
 		const { target } = step;
-		const place = placeOf(step);
-		if (!this.#livesOn(target)) {
-			const until = this.#block.validUntil(place, this.#step, false);
-			this.#noteMemory(target, place, until);
+		const location = locationOf(step);
+		if (!this.#hasHome(target)) {
+			const until = this.#block.validUntil(location, this.#step, false);
+			this.#recordInMemory(target, location, until);
 			if (this.#block.lastRead(target) <= until) return;
 		}
-		const register = this.#homeRegister(target) ?? this.#takeRegister();
-		this.#load(register, place);
+		const register = this.#homeRegister(target) ?? this.#allocateRegister();
+		this.#load(register, location);
 		this.#assign(target, register);
 	}
 
-	/** Instructions with a single source take it twice. */
+	/** An operation with a single operand gets it as both a and b. */
 	#operate(target: string, operation: Operation, [a = "", b = a, c = ""]: readonly string[]): void {
 		switch (operation) {
 			case "copy":
@@ -157,143 +165,143 @@ class Allocator {
 				return this.#multiplyAdd(target, "vfnmadd", [a, b], c);
 			case "addLowProduct":
 			case "addHighProduct":
-				return this.#computeOver(target, operation, this.#registerOf(a) === undefined ? [b, a] : [a, b], c);
+				return this.#computeInPlace(target, operation, this.#registerOf(a) === undefined ? [b, a] : [a, b], c);
 			default: {
-				const isSwapped = COMMUTES.has(operation) && this.#registerOf(a) === undefined && this.#registerOf(b) !== undefined;
+				const isSwapped = COMMUTATIVE.has(operation) && this.#registerOf(a) === undefined && this.#registerOf(b) !== undefined;
 				return this.#compute(target, operation, isSwapped ? [b, a] : [a, b]);
 			}
 		}
 	}
 
-	/** For instructions that write to a register of their own. This may be that of an operand whose last use this is. */
+	/** Emits target := instruction(a, b). The target may get the register of an operand that is not read again. */
 	#compute(target: string, instruction: string, [a, b]: readonly [string, string], mask = ALL_LANES): void {
-		const first = this.#inRegister(a);
+		const first = this.#toRegister(a);
 		const second = this.#asOperand(b);
-		for (const operand of [a, b]) if (this.#isLastUse(operand)) this.#forget(operand);
-		const register = this.#homeRegister(target) ?? this.#takeRegister();
+		for (const operand of [a, b]) if (this.#isLastUse(operand)) this.#free(operand);
+		const register = this.#homeRegister(target) ?? this.#allocateRegister();
 		this.#append(instruction, register, first, second, mask);
 		this.#assign(target, register);
 	}
 
-	/** For instructions that overwrite an operand: `over`, which must differ from the other two. It is copied first if it is needed later. */
-	#computeOver(target: string, instruction: string, [a, b]: readonly [string, string], over: string, mask = ALL_LANES): void {
-		const first = this.#inRegister(a);
+	/** Emits an instruction that overwrites a third operand, which must differ from a and b. That operand is copied first if it is needed later. */
+	#computeInPlace(target: string, instruction: string, [a, b]: readonly [string, string], overwritten: string, mask = ALL_LANES): void {
+		const first = this.#toRegister(a);
 		const second = this.#asOperand(b);
-		this.#inRegister(over);
-		const isFree = this.#homeRegister(target) === undefined && this.#isLastUse(over);
-		const register = isFree ? this.#releaseRegister(over) : this.#copyOf(over);
+		this.#toRegister(overwritten);
+		const isFree = this.#homeRegister(target) === undefined && this.#isLastUse(overwritten);
+		const register = isFree ? this.#releaseRegister(overwritten) : this.#copyOf(overwritten);
 		this.#append(instruction, register, first, second, mask);
 		this.#assign(target, register);
 	}
 
 	/**
-	 * target := a * b + c. The instruction overwrites one of its three operands, and the last one may come from memory. There are three forms:
+	 * Emits target := a * b + c, or c - a * b. The instruction overwrites one of its three operands, and the last one may come from memory. There are three forms:
 	 *
 	 *     132: target := target * last + first
 	 *     213: target := first * target + last
 	 *     231: target := first * last + target
 	 */
 	#multiplyAdd(target: string, mnemonic: "vfmadd" | "vfnmadd", [a, b]: readonly [string, string], c: string): void {
-		const all = [a, b, c];
-		const isOnce = (each: string): boolean => all.indexOf(each) === all.lastIndexOf(each);
-		const inMemory = all.find((each) => isOnce(each) && this.#registerOf(each) === undefined && this.#mayStayInMemory(each));
-		for (const each of all) if (each !== inMemory) this.#inRegister(each);
+		const sources = [a, b, c];
+		const occursOnce = (each: string): boolean => sources.indexOf(each) === sources.lastIndexOf(each);
+		// One operand may stay in memory; the others are loaded.
+		const inMemory = sources.find((each) => occursOnce(each) && this.#registerOf(each) === undefined && this.#mayStayInMemory(each));
+		for (const each of sources) if (each !== inMemory) this.#toRegister(each);
 		// A variable that is multiplied by itself must not be overwritten before it is read.
 		const home = a === b && a === target ? undefined : this.#homeRegister(target);
 		const mayOverwrite = (each: string): boolean =>
-			each !== inMemory && isOnce(each) && (home === undefined ? this.#isLastUse(each) : this.#registerOf(each) === home);
-		/** The operand that is overwritten: one in the target's home, or one that is not needed any more. Without one, c is copied first. */
-		const over = [c, a, b].find(mayOverwrite);
-		const operands = new Map(all.map((each) => [each, this.#registerOf(each) ?? this.#memoryOf(each)]));
-		const register = over === undefined ? this.#copyOf(c, home) : (home ?? this.#releaseRegister(over));
+			each !== inMemory && occursOnce(each) && (home === undefined ? this.#isLastUse(each) : this.#registerOf(each) === home);
+		// The result replaces an operand that is in the target's home register, or is not needed any more. If there is none, it replaces a copy of c.
+		const overwritten = [c, a, b].find(mayOverwrite);
+		const operands = new Map(sources.map((each) => [each, this.#registerOf(each) ?? this.#locationOf(each)]));
+		const register = overwritten === undefined ? this.#copyOf(c, home) : (home ?? this.#releaseRegister(overwritten));
 		const append = (form: "132" | "213" | "231", first: string, last: string): void =>
-			this.#append(`${mnemonic}${form}pd`, register, operands.get(first) as number, operands.get(last) as VectorOperand, ALL_LANES);
-		const other = over === a ? b : a;
-		if (over === undefined || over === c) append("231", inMemory === a ? b : a, inMemory === a ? a : b);
-		else if (inMemory === other) append("132", c, other);
-		else append("213", other, c);
+			this.#append(`${mnemonic}${form}pd`, register, operands.get(first) as number, operands.get(last) as VectorOperand);
+		const otherFactor = overwritten === a ? b : a;
+		if (overwritten === a || overwritten === b) {
+			if (inMemory === otherFactor) append("132", c, otherFactor);
+			else append("213", otherFactor, c);
+		} else if (inMemory === a) append("231", b, a);
+		else append("231", a, b);
 		this.#assign(target, register);
 	}
 
-	#append(instruction: string, target: number, first: number, second: VectorOperand, mask: number): void {
-		if (typeof second === "number") return this.#x.vector(instruction, target, first, second, { mask });
-		this.#x.vector(instruction, target, first, this.#scalars.memory(second), { mask, broadcast: second.broadcast === true });
+	#append(instruction: string, target: number, first: number, second: VectorOperand, mask = ALL_LANES): void {
+		if (typeof second === "number") return this.#asm.vector(instruction, target, first, second, { mask });
+		this.#asm.vector(instruction, target, first, this.#scalars.memory(second), { mask, broadcast: second.broadcast === true });
 	}
 
-	/** Copies the value to that register, or to a new one. */
-	#copyOf(name: string, register = this.#takeRegister()): number {
+	/** Copies the value to the given register, or to a new one. */
+	#copyOf(name: string, register = this.#allocateRegister()): number {
 		const from = this.#registerOf(name);
-		if (from === undefined) this.#load(register, this.#memoryOf(name));
-		else this.#x.moveVector(register, from);
+		if (from === undefined) this.#load(register, this.#locationOf(name));
+		else this.#asm.moveVector(register, from);
 		return register;
 	}
 
-	/** Returns the value's register, after loading it if necessary. The current step keeps it there. */
-	#inRegister(name: string): number {
+	/** Returns the value's register, after loading it if necessary. The register is locked for the current step. */
+	#toRegister(name: string): number {
 		const known = this.#registerOf(name);
-		const register = known ?? this.#takeRegister();
+		const register = known ?? this.#allocateRegister();
 		if (known === undefined) {
-			this.#load(register, this.#memoryOf(name));
+			this.#load(register, this.#locationOf(name));
 			this.#registers.set(name, register);
 		}
-		this.#locked.add(register);
+		this.#lockedRegisters.add(register);
 		return register;
 	}
 
-	#inMaskRegister(name: string): number {
+	#toMaskRegister(name: string): number {
 		const known = this.#homeRegister(name) ?? this.#masks.get(name);
 		if (known !== undefined) return known;
-		const [oldest] = this.#masks;
-		const free = this.#storage.masks[this.#masks.size];
-		if (free === undefined && oldest !== undefined) this.#masks.delete(oldest[0]);
-		const register = free ?? oldest?.[1] ?? 0;
-		this.#x.loadMask(register, this.#scalars.memory(this.#memoryOf(name)));
+		const register = this.#storage.masks[this.#masks.size] ?? evictOldest(this.#masks);
+		this.#asm.loadMask(register, this.#scalars.memory(this.#locationOf(name)));
 		this.#masks.set(name, register);
 		return register;
 	}
 
-	/** The value as the last operand of an instruction, which may be in memory. */
+	/** Returns the value as the last operand of an instruction, which may be in memory. */
 	#asOperand(name: string): VectorOperand {
-		return this.#registerOf(name) === undefined && this.#mayStayInMemory(name) ? this.#memoryOf(name) : this.#inRegister(name);
+		return this.#registerOf(name) === undefined && this.#mayStayInMemory(name) ? this.#locationOf(name) : this.#toRegister(name);
 	}
 
-	/** With AVX2 no instruction but a load can broadcast a double from memory. */
+	/** A value is used from memory if no register is free, or if it is not read again. With AVX2, a broadcast needs a load instruction of its own. */
 	#mayStayInMemory(name: string): boolean {
-		const place = this.#knownMemory(name);
-		if (place === undefined || (place.broadcast && this.#x.vectors.prefix === "VEX")) return false;
+		const location = this.#validLocation(name);
+		if (location === undefined || (location.broadcast && this.#asm.vectors.prefix === "VEX")) return false;
 		return this.#freeRegisters.length === 0 || !this.#isReadLater(name);
 	}
 
-	#load(register: number, place: Place): void {
-		if (place.broadcast === "pair") this.#x.broadcastPair(register, this.#scalars.memory(place));
-		else if (place.broadcast === true) this.#x.broadcast(register, this.#scalars.memory(place));
-		else this.#x.loadVector(register, this.#scalars.memory(place));
+	#load(register: number, location: Location): void {
+		if (location.broadcast === "pair") this.#asm.broadcastPair(register, this.#scalars.memory(location));
+		else if (location.broadcast === true) this.#asm.broadcast(register, this.#scalars.memory(location));
+		else this.#asm.loadVector(register, this.#scalars.memory(location));
 	}
 
-	#store(place: Place, from: number): void {
-		this.#x.storeVector(this.#scalars.memory(place), from);
+	#store(location: Location, from: number): void {
+		this.#asm.storeVector(this.#scalars.memory(location), from);
 	}
 
-	/** A free register, after a spill if necessary. Never one that the current step reads. */
-	#takeRegister(): number {
+	/** Returns a free register, after a spill if necessary. It never takes a locked one. */
+	#allocateRegister(): number {
 		const free = this.#freeRegisters.pop();
 		if (free !== undefined) return free;
 		// The current step counts as well, because it may still read the value.
 		const distanceOf = (name: string): number =>
-			(this.#block.nextRead(name, this.#step - 1) - this.#step + 1) * (this.#needsNoSpill(name) ? IN_MEMORY : 1);
-		const [first, ...others] = [...this.#registers].filter(([, register]) => !this.#locked.has(register)).map(([name]) => name);
-		if (first === undefined) throw new RangeError("more operands than registers");
-		const victim = others.reduce((last, name) => (distanceOf(name) > distanceOf(last) ? name : last), first);
+			(this.#block.nextRead(name, this.#step - 1) - this.#step + 1) * (this.#needsNoSpill(name) ? IN_MEMORY_FACTOR : 1);
+		const candidates = [...this.#registers].filter(([, register]) => !this.#lockedRegisters.has(register)).map(([name]) => name);
+		if (candidates.length === 0) throw new RangeError("more operands than registers");
+		const victim = candidates.reduce((furthest, name) => (distanceOf(name) > distanceOf(furthest) ? name : furthest));
 		const register = this.#releaseRegister(victim);
 		if (!this.#needsNoSpill(victim)) {
-			const place = { slot: this.#storage.slots.take() };
-			this.#store(place, register);
-			this.#noteMemory(victim, place);
+			const location = { slot: this.#storage.slots.allocate() };
+			this.#store(location, register);
+			this.#recordInMemory(victim, location);
 		}
 		return register;
 	}
 
-	/** Takes the register from the value and gives it to the caller. */
+	/** Detaches the value from its register, and returns the register. */
 	#releaseRegister(name: string): number {
 		const register = this.#registers.get(name);
 		if (register === undefined) throw new RangeError(`${name} is in no register`);
@@ -301,34 +309,33 @@ class Allocator {
 		return register;
 	}
 
-	/** Notes that the register has the new value of that name, and copies it to its home if it has one. */
+	/** Records that the register holds the new value of `name`, and copies the value to its home if it has one. */
 	#assign(name: string, register: number): void {
 		const home = this.#storage.homes.get(name);
 		if (register === home) return;
-		this.#forget(name);
+		this.#free(name);
 		if (typeof home === "object") {
 			this.#store(home, register);
-			this.#noteMemory(name, home);
+			this.#recordInMemory(name, home);
 		}
-		if (typeof home === "number") this.#x.moveVector(home, register);
+		if (typeof home === "number") this.#asm.moveVector(home, register);
 		if (typeof home !== "number" && this.#isReadLater(name)) this.#registers.set(name, register);
 		else this.#freeRegisters.push(register);
 	}
 
-	/** Notes that the value can be loaded from that place up to that step. */
-	#noteMemory(name: string, place: Place, until = Number.POSITIVE_INFINITY): void {
-		this.#places.set(name, { place, until });
+	#recordInMemory(name: string, location: Location, until = Number.POSITIVE_INFINITY): void {
+		this.#inMemory.set(name, { location, until });
 	}
 
 	/** Frees the register and the spill slot of a value that is dead or about to change. */
-	#forget(name: string): void {
+	#free(name: string): void {
 		if (this.#registers.has(name)) this.#freeRegisters.push(this.#releaseRegister(name));
-		const place = this.#places.get(name)?.place;
-		if (place !== undefined && "slot" in place && !this.#livesOn(name)) this.#storage.slots.give(place.slot);
-		this.#places.delete(name);
+		const location = this.#inMemory.get(name)?.location;
+		if (location !== undefined && "slot" in location && !this.#hasHome(name)) this.#storage.slots.release(location.slot);
+		this.#inMemory.delete(name);
 	}
 
-	#livesOn(name: string): boolean {
+	#hasHome(name: string): boolean {
 		return this.#storage.homes.has(name);
 	}
 
@@ -341,15 +348,15 @@ class Allocator {
 		return this.#homeRegister(name) ?? this.#registers.get(name);
 	}
 
-	#knownMemory(name: string): Place | undefined {
-		const known = this.#places.get(name);
-		return known !== undefined && this.#step <= known.until ? known.place : undefined;
+	#validLocation(name: string): Location | undefined {
+		const known = this.#inMemory.get(name);
+		return known !== undefined && this.#step <= known.until ? known.location : undefined;
 	}
 
-	#memoryOf(name: string): Place {
-		const place = this.#knownMemory(name);
-		if (place === undefined) throw new RangeError(`${name} is nowhere`);
-		return place;
+	#locationOf(name: string): Location {
+		const location = this.#validLocation(name);
+		if (location === undefined) throw new RangeError(`${name} is neither in a register nor in memory`);
+		return location;
 	}
 
 	#isReadLater(name: string): boolean {
@@ -363,7 +370,7 @@ class Allocator {
 
 	/** Whether memory holds the value for all remaining uses. */
 	#needsNoSpill(name: string): boolean {
-		const until = this.#places.get(name)?.until ?? -1;
+		const until = this.#inMemory.get(name)?.until ?? -1;
 		return this.#block.nextRead(name, this.#step - 1) === Number.POSITIVE_INFINITY || this.#block.lastRead(name) <= until;
 	}
 }

@@ -1,5 +1,6 @@
-// Encodes the x86-64 instructions that the kernels need: on 64-bit integers, and on vectors of doubles for AVX2 (4 lanes) or AVX-512 (8 lanes, with
-// masks). The library iced-x86 knows the encodings. This module adds labels, and one interface for both vector instruction sets.
+// The assembler of the compiler that translates kernels into machine code (module.ts). Each method appends one x86-64 instruction: on 64-bit integers, or
+// on vectors of doubles for AVX2 (4 lanes) or AVX-512 (8 lanes, with masks). The library iced-x86 does the encoding, and its `Code` names an instruction
+// with the kinds of its operands. This module adds labels, and one interface for both vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
 
 export const { RAX: rax, RCX: rcx, RDX: rdx, RBX: rbx, RSP: rsp, RBP: rbp, RSI: rsi, RDI: rdi } = Register;
@@ -16,19 +17,19 @@ export interface Address {
 	readonly displacement: number;
 }
 
-/** A place in the code, `displacement` bytes after a label. */
-interface Labelled {
+/** The address `displacement` bytes after a label. Instructions encode it relative to their own end. */
+interface LabelAddress {
 	readonly label: Label;
 	readonly displacement: number;
 }
 
-/** A position in the code. `place` is undefined until bind() sets it. */
+/** A position in the code. `offset` is undefined until bind() sets it. */
 export class Label {
-	place: number | undefined;
+	offset: number | undefined;
 }
 
-export type Memory = Address | Labelled;
-/** A register, or a place in memory. */
+export type Memory = Address | LabelAddress;
+/** A register, or an address in memory. */
 export type Operand = number | Memory;
 export interface Constant {
 	readonly value: number;
@@ -45,7 +46,7 @@ const JUMPS = {
 } as const;
 export type Condition = keyof typeof JUMPS;
 
-/** The instructions for a register or memory, for a constant of 8 bits, and for one of 32 bits. */
+/** Three forms of each instruction: with a register or memory as its second operand, with an 8-bit constant, and with a 32-bit constant. */
 const ARITHMETIC = {
 	add: [Code.Add_r64_rm64, Code.Add_rm64_imm8, Code.Add_rm64_imm32],
 	and: [Code.And_r64_rm64, Code.And_rm64_imm8, Code.And_rm64_imm32],
@@ -102,7 +103,7 @@ export const AVX512: VectorSet = {
 	state: 0b1110_0110,
 };
 
-/** The instructions for operations of description.ts. Those that move lanes have a constant that selects the lanes. */
+/** The instructions for the vector operations (../../kernel/description.ts). Some of those that move lanes need a constant that selects the lanes. */
 const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector?: number]>> = {
 	add: ["vaddpd"],
 	sub: ["vsubpd"],
@@ -135,7 +136,7 @@ export class Assembler {
 	length = 0;
 	readonly #encoder = new Encoder(64);
 	/** 32-bit fields that finish() fills with the distance from the end of their instruction to a label. */
-	readonly #distances: { readonly place: number; readonly to: Labelled; readonly end: number }[] = [];
+	readonly #fixups: { readonly offset: number; readonly to: LabelAddress; readonly end: number }[] = [];
 
 	constructor(vectors: VectorSet) {
 		this.vectors = vectors;
@@ -143,27 +144,27 @@ export class Assembler {
 
 	/**
 	 * Appends an instruction with its operands in Intel's order. mask: the number of the mask register that selects the lanes to write; 0 writes all.
-	 * broadcast: the place in memory has one double, which is used for all lanes.
+	 * broadcast: the memory operand is one double, which is used for all lanes.
 	 */
-	put(code: Code, operands: readonly (Operand | Constant)[] = [], { broadcast = false, mask = 0 } = {}): void {
+	emit(code: Code, operands: readonly (Operand | Constant)[] = [], { broadcast = false, mask = 0 } = {}): void {
 		// iced-x86 has a function for each combination of operands, such as createRegMem().
-		const kinds = operands.map((operand) => (typeof operand === "number" ? "Reg" : "value" in operand ? "I32" : "Mem"));
-		const given = operands.map((operand) => {
+		const kinds = operands.map(kindOf);
+		const args = operands.map((operand) => {
 			if (typeof operand === "number") return operand;
-			return "value" in operand ? operand.value : memoryOperand(operand, broadcast);
+			return isConstant(operand) ? operand.value : memoryOperand(operand, broadcast);
 		});
-		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...given);
+		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
 		if (mask > 0) instruction.opMask = MASKS[mask] ?? Register.None;
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
-		// After the distance there may be a constant that selects lanes, of one byte.
+		// The distance to a label is the last field of the instruction, unless a one-byte constant that selects lanes follows.
 		this.#append(instruction, to, kinds.at(-1) === "I32" ? 1 : 0);
 	}
 
-	/** to: the place whose distance the instruction contains, in a field of 4 bytes that `bytesAfter` others follow. */
-	#append(instruction: Instruction, to?: Labelled, bytesAfter = 0): void {
+	/** If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends `bytesAfter` bytes before the instruction does. */
+	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
 		instruction.free();
-		if (to !== undefined) this.#distances.push({ place: this.length - bytesAfter - 4, to, end: this.length });
+		if (to !== undefined) this.#fixups.push({ offset: this.length - bytesAfter - 4, to, end: this.length });
 	}
 
 	data(bytes: Iterable<number>): void {
@@ -174,8 +175,8 @@ export class Assembler {
 	}
 
 	bind(label: Label): void {
-		if (label.place !== undefined) throw new RangeError("a label stands for one place");
-		label.place = this.length;
+		if (label.offset !== undefined) throw new RangeError("a label is bound twice");
+		label.offset = this.length;
 	}
 
 	/** Appends zeros up to the next multiple of `bytes`, a power of 2. */
@@ -186,40 +187,40 @@ export class Assembler {
 	finish(): Uint8Array {
 		const code = this.#encoder.takeBuffer();
 		const view = new DataView(code.buffer, code.byteOffset);
-		for (const { place, to, end } of this.#distances) {
-			if (to.label.place === undefined) throw new RangeError("a label without a place");
-			view.setInt32(place, to.label.place + to.displacement - end, true);
+		for (const { offset, to, end } of this.#fixups) {
+			if (to.label.offset === undefined) throw new RangeError("a label is used but not bound");
+			view.setInt32(offset, to.label.offset + to.displacement - end, true);
 		}
 		return code;
 	}
 
 	mov(target: number, from: Operand | Constant): void {
-		this.put(isConstant(from) ? Code.Mov_rm64_imm32 : Code.Mov_r64_rm64, [target, from]);
+		this.emit(isConstant(from) ? Code.Mov_rm64_imm32 : Code.Mov_r64_rm64, [target, from]);
 	}
 
 	store(memory: Memory, from: number): void {
-		this.put(Code.Mov_rm64_r64, [memory, from]);
+		this.emit(Code.Mov_rm64_r64, [memory, from]);
 	}
 
 	/** Loads 32 bits, sign-extended to 64. */
-	movShort(target: number, from: Operand): void {
-		this.put(Code.Movsxd_r64_rm32, [target, typeof from === "number" ? from - rax + Register.EAX : from]);
+	mov32(target: number, from: Operand): void {
+		this.emit(Code.Movsxd_r64_rm32, [target, typeof from === "number" ? from - rax + Register.EAX : from]);
 	}
 
 	/** target := target (operation) operand. cmp only sets the flags that jumpIf() reads. */
 	arithmetic(operation: keyof typeof ARITHMETIC, target: number, operand: Operand | Constant): void {
 		const [code, withByte, withConstant] = ARITHMETIC[operation];
-		if (!isConstant(operand)) return this.put(code, [target, operand]);
+		if (!isConstant(operand)) return this.emit(code, [target, operand]);
 		const isByte = operand.value >= -128 && operand.value <= 127;
-		this.put(isByte ? withByte : withConstant, [target, operand]);
+		this.emit(isByte ? withByte : withConstant, [target, operand]);
 	}
 
 	push(register: number): void {
-		this.put(Code.Push_r64, [register]);
+		this.emit(Code.Push_r64, [register]);
 	}
 
 	pop(register: number): void {
-		this.put(Code.Pop_r64, [register]);
+		this.emit(Code.Pop_r64, [register]);
 	}
 
 	jump(label: Label): void {
@@ -244,40 +245,40 @@ export class Assembler {
 		const [mnemonic, selector] = INSTRUCTIONS[operation] ?? [operation];
 		const operands = [this.#register(target), this.#register(first), typeof second === "number" ? this.#register(second) : second];
 		const constants = selector === undefined ? [] : [{ value: selector }];
-		this.put(codeOf(mnemonic, this.vectors), [...operands, ...constants], { broadcast, mask });
+		this.emit(codeOf(mnemonic, this.vectors), [...operands, ...constants], { broadcast, mask });
 	}
 
 	moveVector(target: number, from: number): void {
-		this.put(this.vectors.move, [this.#register(target), this.#register(from)]);
+		this.emit(this.vectors.move, [this.#register(target), this.#register(from)]);
 	}
 
 	loadVector(target: number, memory: Memory): void {
-		this.put(this.vectors.load, [this.#register(target), memory]);
+		this.emit(this.vectors.load, [this.#register(target), memory]);
 	}
 
 	storeVector(memory: Memory, from: number): void {
-		this.put(this.vectors.store, [memory, this.#register(from)]);
+		this.emit(this.vectors.store, [memory, this.#register(from)]);
 	}
 
 	broadcast(target: number, memory: Memory): void {
-		this.put(this.vectors.broadcast, [this.#register(target), memory]);
+		this.emit(this.vectors.broadcast, [this.#register(target), memory]);
 	}
 
 	/** Loads two doubles into both halves of a 256-bit register. */
 	broadcastPair(target: number, memory: Memory): void {
-		this.put(Code.VEX_Vbroadcastf128_ymm_m128, [this.#register(target), memory]);
+		this.emit(Code.VEX_Vbroadcastf128_ymm_m128, [this.#register(target), memory]);
 	}
 
 	/** Loads one byte into mask register 1 to 7. All measurements of kernels were made with this longer encoding, so it is kept. */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;
-		this.put(Code.VEX_Kmovb_kr_km8, [Register.K0 + mask, memory]);
+		this.emit(Code.VEX_Kmovb_kr_km8, [Register.K0 + mask, memory]);
 		this.#encoder.preventVEX2 = false;
 	}
 
 	/** Loads the cache line into this core's caches, ready to be written. */
 	prefetch(memory: Memory): void {
-		this.put(Code.Prefetchw_m8, [memory]);
+		this.emit(Code.Prefetchw_m8, [memory]);
 	}
 
 	#register(vector: number): number {
@@ -289,6 +290,11 @@ export function isConstant(operand: Operand | Constant): operand is Constant {
 	return typeof operand === "object" && "value" in operand;
 }
 
+function kindOf(operand: Operand | Constant): "Reg" | "I32" | "Mem" {
+	if (typeof operand === "number") return "Reg";
+	return isConstant(operand) ? "I32" : "Mem";
+}
+
 function memoryOperand(memory: Memory, broadcast: boolean): MemoryOperand {
 	if ("label" in memory) return new MemoryOperand(Register.RIP, Register.None, 1, 0n, 8, broadcast, Register.None);
 	const { base, index = Register.None, scale = 1, displacement } = memory;
@@ -297,7 +303,7 @@ function memoryOperand(memory: Memory, broadcast: boolean): MemoryOperand {
 
 const codes = new Map<string, Code>();
 
-/** Returns the instruction for an operation on two vectors. For vaddpd and AVX2, its name in iced-x86 is VEX_Vaddpd_ymm_ymm_ymmm256. */
+/** Looks up the instruction for an operation on two vectors by its name, and caches it. For vaddpd and AVX2, the name is VEX_Vaddpd_ymm_ymm_ymmm256. */
 function codeOf(mnemonic: string, { prefix, operands }: VectorSet): Code {
 	const start = `${prefix}_V${mnemonic.slice(1)}_${operands}`;
 	const code = codes.get(start) ?? Object.entries(Code).find(([name]) => name.startsWith(start))?.[1];

@@ -1,5 +1,7 @@
-// Basic blocks: splits a function's statements into straight-line pieces, finds the names that live across them, and answers where in a block a
-// name is read next. A value that is only assigned to a variable is computed in the variable directly.
+// The analyses on which the compiler for machine code (module.ts) bases its register allocation. A basic block is a piece of straight-line code, and its
+// statements are called steps. analyzeFunction() finds the variables of a function, and the vectors that are shared, that is, used in more than one
+// block. BlockUses simplifies one block, and tells allocator.ts at which steps each vector is read.
+import type { Broadcast } from "../../kernel/description.ts";
 import { type Body, type Expression, hasCall, isVector, namesIn, type Statement, type VectorNode } from "./syntax-tree.ts";
 
 export type Step = Extract<Statement, { kind: "set" }> | VectorNode;
@@ -7,7 +9,7 @@ export type Step = Extract<Statement, { kind: "set" }> | VectorNode;
 /** Straight-line code, and the statement that ends it: a call, a loop, a branch or a jump. */
 interface BasicBlock {
 	readonly steps: readonly Step[];
-	/** Undefined at the end of the function's or of a nested body. */
+	/** Undefined for the last block of a list of statements. */
 	readonly end?: Exclude<Statement, VectorNode> | undefined;
 }
 
@@ -25,61 +27,58 @@ export function basicBlocksOf(statements: Body): readonly BasicBlock[] {
 	return [...blocks, { steps }];
 }
 
-export interface Usage {
+export interface FunctionUsage {
 	/** Scalar variables, the most used first. */
 	readonly variables: readonly string[];
-	/** Vectors that live across blocks, the most used first. */
+	/** Shared vectors, the most used first. */
 	readonly vectors: readonly string[];
-	/** Masks that keep a register throughout the function. */
+	/** Masks that are loaded from the kernel's constants. They keep a register throughout the function. */
 	readonly constantMasks: readonly string[];
 	/** The largest number of arguments of a call; undefined if the function calls nothing. */
-	readonly mostArguments: number | undefined;
+	readonly maxArguments: number | undefined;
 }
 
-/** Assumed number of iterations of a loop. */
+/** A use inside a loop counts this many times. */
 export const ASSUMED_ITERATIONS = 10;
 
-export function usageOf(functionBody: Body, globals: readonly string[]): Usage {
+export function analyzeFunction(functionBody: Body, globals: readonly string[]): FunctionUsage {
 	/** How often each name is used, weighted by the assumed number of executions. */
 	const variables = new Map<string, number>();
 	const vectors = new Map<string, number>();
-	const firstBlocks = new Map<string, number>();
+	/** The block in which each vector first appears. */
+	const firstBlocks = new Map<string, BasicBlock>();
 	const shared = new Set<string>();
 	const constantMasks = new Set<string>();
-	let mostArguments: number | undefined;
-	let block = 0;
-	const count = (value: Expression, weight: number): void => {
+	let maxArguments: number | undefined;
+	const visitExpression = (value: Expression, weight: number): void => {
 		if (value.kind === "variable") add(variables, value.name, weight);
-		if (value.kind === "call") mostArguments = Math.max(mostArguments ?? 0, value.parts.length);
-		if ("parts" in value) for (const part of value.parts) count(part, weight);
+		if (value.kind === "call") maxArguments = Math.max(maxArguments ?? 0, value.parts.length);
+		if ("parts" in value) for (const part of value.parts) visitExpression(part, weight);
 	};
-	const walk = (statements: Body, outerWeight: number): void => {
-		for (const { steps, end } of basicBlocksOf(statements)) {
-			block++;
-			const weight = end?.kind === "loop" ? outerWeight * ASSUMED_ITERATIONS : outerWeight;
-			for (const step of steps) {
-				if (step.kind === "set") add(variables, step.name, outerWeight);
-				if (step.kind === "mask" && step.parts.length === 0) constantMasks.add(step.target);
-				for (const name of [definedBy(step) ?? [], readsOf(step)].flat()) {
-					add(vectors, name, outerWeight);
-					if (!firstBlocks.has(name)) firstBlocks.set(name, block);
-					else if (firstBlocks.get(name) !== block) shared.add(name);
-				}
-				for (const value of step.parts) count(value, outerWeight);
-			}
-			if (end === undefined) continue;
-			if (end.kind === "set") add(variables, end.name, weight);
-			for (const value of end.parts) count(value, weight);
-			if ("bodies" in end) for (const body of end.bodies) walk(body, weight);
+	const visitStatement = (statement: Statement, block: BasicBlock, weight: number): void => {
+		if (statement.kind === "set") add(variables, statement.name, weight);
+		if (statement.kind === "mask" && statement.parts.length === 0) constantMasks.add(statement.target);
+		for (const name of [definedBy(statement) ?? [], readsOf(statement)].flat()) {
+			add(vectors, name, weight);
+			if (!firstBlocks.has(name)) firstBlocks.set(name, block);
+			else if (firstBlocks.get(name) !== block) shared.add(name);
+		}
+		for (const value of statement.parts) visitExpression(value, weight);
+		if ("bodies" in statement) for (const body of statement.bodies) visitBody(body, weight);
+	};
+	const visitBody = (statements: Body, weight: number): void => {
+		for (const block of basicBlocksOf(statements)) {
+			for (const step of block.steps) visitStatement(step, block, weight);
+			if (block.end !== undefined) visitStatement(block.end, block, block.end.kind === "loop" ? weight * ASSUMED_ITERATIONS : weight);
 		}
 	};
-	walk(functionBody, 1);
+	visitBody(functionBody, 1);
 	const byWeight = (weights: ReadonlyMap<string, number>) => [...weights].toSorted(([, a], [, b]) => b - a).map(([name]) => name);
 	return {
 		variables: byWeight(variables).filter((name) => !globals.includes(name)),
 		vectors: byWeight(vectors).filter((name) => shared.has(name) && !constantMasks.has(name)),
 		constantMasks: [...constantMasks],
-		mostArguments,
+		maxArguments,
 	};
 }
 
@@ -87,26 +86,25 @@ function add(weights: Map<string, number>, name: string, weight: number): void {
 	weights.set(name, (weights.get(name) ?? 0) + weight);
 }
 
-/** An address. Without a pointer it is relative to the kernel's constants. */
-export interface MemoryPlace {
+/** The address pointer + offset, which a step loads from or stores to. Without a pointer, the offset is relative to the kernel's constants. */
+export interface MemoryLocation {
 	readonly pointer: Expression | undefined;
 	readonly offset: number;
-	readonly broadcast: boolean | "pair";
+	readonly broadcast: Broadcast;
 }
 
-export function placeOf(step: Extract<VectorNode, { offset: number }>): MemoryPlace {
+export function locationOf(step: Extract<VectorNode, { offset: number }>): MemoryLocation {
 	return { pointer: step.parts[0], offset: step.offset, broadcast: step.kind === "load" && step.broadcast };
 }
 
-export function readsOf(step: Step): readonly string[] {
+export function readsOf(step: Statement): readonly string[] {
 	return "operands" in step ? step.operands : [];
 }
 
-function definedBy(step: Step): string | undefined {
+function definedBy(step: Statement): string | undefined {
 	return "target" in step ? step.target : undefined;
 }
 
-/** Answers where the names and places of a basic block are used next. */
 export class BlockUses {
 	readonly steps: readonly Step[];
 	/** The indices of the steps that read a vector or mask, that assign to a scalar variable, and that store. */
@@ -114,14 +112,10 @@ export class BlockUses {
 	readonly #assignments = new Map<string, number[]>();
 	readonly #stores: number[] = [];
 
-	/** shared: names that live across blocks. */
+	/** The keys of `shared` are the vectors and masks that other blocks use, too. */
 	constructor(steps: readonly Step[], shared: ReadonlyMap<string, unknown>) {
-		this.steps = withoutDeadCode(withoutCopies(steps, shared), shared);
-		const note = (uses: Map<string, number[]>, name: string, i: number): void => {
-			const indices = uses.get(name) ?? [];
-			indices.push(i);
-			uses.set(name, indices);
-		};
+		this.steps = removeDeadCode(coalesceCopies(steps, shared), shared);
+		const note = (uses: Map<string, number[]>, name: string, i: number) => uses.set(name, [...(uses.get(name) ?? []), i]);
 		for (const [i, step] of this.steps.entries()) {
 			for (const name of readsOf(step)) note(this.#reads, name, i);
 			if (step.kind === "set") note(this.#assignments, step.name, i);
@@ -138,12 +132,12 @@ export class BlockUses {
 		return this.#reads.get(name)?.at(-1) ?? -1;
 	}
 
-	/** The last step at which the place still holds what it holds at `step`. Kernels never overwrite masks, or doubles that they broadcast. */
-	validUntil({ pointer, broadcast }: MemoryPlace, step: number, isMask: boolean): number {
+	/** The last step at which a load from the location still yields what it yields at `step`. Any store may change it, except for masks and broadcast doubles. */
+	validUntil({ pointer, broadcast }: MemoryLocation, step: number, isMask: boolean): number {
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
-		// A store reads its operands before it writes, so they may still be loaded at that step. The pointer has changed after its assignment.
+		// The load is still possible at the store's own step, because a store reads its operand before it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);
 	}
 }
@@ -153,40 +147,37 @@ function firstAfter(step: number, steps: readonly number[]): number {
 }
 
 /** Coalesces copies: `t = a + b; variable = t` becomes `variable = a + b`, unless the variable's old value is read in between. */
-function withoutCopies(given: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
-	const steps = [...given];
-	const removed = new Set<Step>();
-	const defines = (step: Step, name: string): boolean => !removed.has(step) && definedBy(step) === name;
-	const reads = (step: Step, name: string): boolean => !removed.has(step) && readsOf(step).includes(name);
+function coalesceCopies(original: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
+	const steps = [...original];
 	for (let i = 0; i < steps.length; i++) {
 		const copy = steps[i];
 		if (copy?.kind !== "operation" || copy.operation !== "copy") continue;
 		const variable = copy.target;
-		const [value = ""] = copy.operands;
-		const definition = steps.findIndex((step) => defines(step, value));
-		const origin = steps[definition];
-		if (shared.has(value) || (origin?.kind !== "operation" && origin?.kind !== "where")) continue;
-		if (steps.slice(definition + 1, i).some((step) => reads(step, variable) || defines(step, variable))) continue;
-		// The value must not be needed after the variable has changed again.
-		const change = steps.findIndex((step, place) => place > i && defines(step, variable));
-		if (change >= 0 && steps.slice(change + 1).some((step) => reads(step, value))) continue;
-		removed.add(copy);
-		steps[definition] = { ...origin, target: variable };
-		for (const [place, step] of steps.entries()) {
-			if (place <= definition || !("operands" in step) || removed.has(step)) continue;
-			steps[place] = { ...step, operands: step.operands.map((name) => (name === value ? variable : name)) } as Step;
-		}
+		const [temporary = ""] = copy.operands;
+		const definedAt = steps.findIndex((step) => definedBy(step) === temporary);
+		const definition = steps[definedAt];
+		if (shared.has(temporary) || (definition?.kind !== "operation" && definition?.kind !== "where")) continue;
+		if (steps.slice(definedAt + 1, i).some((step) => readsOf(step).includes(variable) || definedBy(step) === variable)) continue;
+		// The temporary must not be needed after the variable has changed again.
+		const changedAt = steps.findIndex((step, k) => k > i && definedBy(step) === variable);
+		if (changedAt >= 0 && steps.slice(changedAt + 1).some((step) => readsOf(step).includes(temporary))) continue;
+		steps[definedAt] = { ...definition, target: variable };
+		steps.splice(i, 1);
+		i--;
+		const rename = (name: string) => (name === temporary ? variable : name);
+		for (const [k, step] of steps.entries())
+			if (k > definedAt && "operands" in step) steps[k] = { ...step, operands: step.operands.map(rename) } as Step;
 	}
-	return steps.filter((step) => !removed.has(step));
+	return steps;
 }
 
-/** Removes dead code: steps whose results are never read. */
-function withoutDeadCode(steps: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
+/** Removes the steps whose results are never read, going backward through the block. */
+function removeDeadCode(steps: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
 	const read = new Set(shared.keys());
-	const isOfUse = (step: Step): boolean => {
+	const isLive = (step: Step): boolean => {
 		if ("target" in step && !read.has(step.target)) return false;
 		for (const name of readsOf(step)) read.add(name);
 		return true;
 	};
-	return steps.toReversed().filter(isOfUse).toReversed();
+	return steps.toReversed().filter(isLive).toReversed();
 }

@@ -1,144 +1,145 @@
-// Compiles one function. Integer expressions are computed in rax, with rcx and rdx as scratch registers: simple rather than fast, because nearly
-// all of the time goes into vectors. Vectors get registers block by block (allocator.ts). The `pinned` most used of those that live across blocks
-// keep a register throughout.
+// Compiles one function of a kernel from its syntax tree to x86-64 machine code, for module.ts. This file does the stack frame, the control flow and the
+// integer expressions, and passes each basic block to allocator.ts, which does the vector instructions.
+//
+// The integer code is simple rather than fast, because nearly all of the time goes into vectors: the most used variables have a register each, and every
+// expression is computed in rax. A caller passes its arguments on the stack. The called function preserves the variables' registers, but no vectors.
 import { Code, Register } from "iced-x86";
-import { allocate, type Place, type ScalarCode, type Storage, storageFor } from "./allocator.ts";
+import { allocate, evictOldest, type Location, type ScalarCode, type Storage, storageFor } from "./allocator.ts";
 import { type Address, type Assembler, type Condition, type Constant, isConstant, Label, type Memory, type Operand } from "./assembler.ts";
 import { r10, r11, r12, r13, r14, r8, r9, rax, rbp, rbx, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
-import { ASSUMED_ITERATIONS, basicBlocksOf, type Step, type Usage, usageOf } from "./block.ts";
+import { ASSUMED_ITERATIONS, basicBlocksOf, type Step, type FunctionUsage, analyzeFunction } from "./block.ts";
 import { type Body, type Call, type Expression, type FunctionNode, hasCall, type Statement, type VectorNode } from "./syntax-tree.ts";
-import { GLOBALS_REGISTER, putAtomic, WORD_BYTES } from "./system.ts";
+import { GLOBALS_REGISTER, emitAtomic, WORD_BYTES } from "./system.ts";
 
+/** The assembler that receives the code, and the module's labels and globals. */
 export interface Target {
-	readonly x: Assembler;
+	readonly asm: Assembler;
 	readonly functions: ReadonlyMap<string, Label>;
 	readonly globals: readonly string[];
 	readonly constants: Label;
 }
 
 export interface FunctionOptions {
+	/** How many of the vectors that several blocks share keep a register throughout the function. */
 	readonly pinned: number;
-	/** The size of the stack frame, which a trial compilation with the same `pinned` found; 0 for that trial. */
+	/** The size of the stack frame. It is known only after a trial compilation with the same `pinned`, for which it is 0. */
 	readonly frameBytes: number;
 }
 
-interface Outcome {
+interface FunctionStatistics {
 	/** Bytes of vector code, weighted by the assumed number of executions. */
 	readonly cost: number;
-	/** The number of vectors that live across blocks. */
+	/** The number of vectors that several blocks share. */
 	readonly sharedVectors: number;
 	readonly frameBytes: number;
 }
 
-const STACK_PAGE = 4096;
-/** Room for intermediate results, one for each level of an expression. */
-const MOST_TEMPORARIES = 16;
+const STACK_PAGE_BYTES = 4096;
+/** The frame has this many words for intermediate results, one for each level of an expression. */
+const MAX_TEMPORARIES = 16;
 /** Registers for variables: all but the stack pointer, the pointer to the globals, and the scratch registers. */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
 /**
- * The scratch registers. An expression is computed in rax; a shift or a division also uses rcx and rdx. An address may need variables from the frame,
- * which are then loaded into these registers. It needs two at most, so rdx is free for a number that is stored. #held remembers these variables for the
- * next addresses, until other code writes to one of the registers.
+ * An expression is computed in rax; a shift or a division also uses rcx and rdx. These registers also serve to form an address from variables that are
+ * in memory. An address needs two at most, so rdx is free for a number that is stored.
  */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
 
-const OPPOSITES = { "<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "==" } as const satisfies Record<Condition, Condition>;
+const NEGATED = { "<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "==" } as const satisfies Record<Condition, Condition>;
 const OPERATIONS: Readonly<Record<string, "add" | "sub" | "and">> = { "+": "add", "-": "sub", "&": "and" };
 const ZERO = { kind: "number", value: 0 } as const;
 const ONE = { kind: "number", value: 1 } as const;
 
-/** Appends the function to target.x. module.ts compiles each function twice: a first trial finds out how large its stack frame is. */
-export function compileFunction(node: FunctionNode, target: Target, { pinned, frameBytes }: FunctionOptions): Outcome {
-	return new FunctionCode(node, target, pinned).compile(node, frameBytes);
+export function compileFunction(node: FunctionNode, target: Target, { pinned, frameBytes }: FunctionOptions): FunctionStatistics {
+	return new FunctionCompiler(node, target, pinned).compile(node, frameBytes);
 }
 
 /**
  * From the stack pointer up, the stack has: arguments for calls, variables without a register, intermediate results, spilled vectors, the saved registers,
  * the return address, and the arguments of this function. All but the last three are the frame.
  */
-class FunctionCode implements ScalarCode {
-	readonly #x: Assembler;
+class FunctionCompiler implements ScalarCode {
+	readonly #asm: Assembler;
 	readonly #target: Target;
-	readonly #usage: Usage;
+	readonly #usage: FunctionUsage;
 	readonly #storage: Storage;
-	/** The register of each variable, or its place in the frame. */
-	readonly #places = new Map<string, Register | Address>();
+	/** The register of each variable, or its location in the frame. */
+	readonly #locations = new Map<string, Register | Address>();
 	readonly #savedRegisters: readonly Register[];
 	/** Offset of the intermediate results in the frame. */
-	readonly #temporaries: number;
+	readonly #temporariesOffset: number;
 	#temporariesInUse = 0;
-	/** Variables from the frame that are in a scratch register at the moment, the most recently used last. */
-	readonly #held = new Map<string, Register>();
-	readonly #end = new Label();
-	/** Where "continue" jumps to. */
-	#next = this.#end;
-	/** See Outcome. #weight is the assumed number of executions of the current code. */
+	/** Variables that were loaded into scratch registers for an address, the most recently used last. It is cleared when other code may change them. */
+	readonly #cached = new Map<string, Register>();
+	readonly #returnLabel = new Label();
+	#continueLabel = this.#returnLabel;
 	#cost = 0;
+	/** The assumed number of executions of the code that is being compiled. */
 	#weight = 1;
 
 	constructor({ name, body }: FunctionNode, target: Target, pinned: number) {
-		this.#x = target.x;
+		this.#asm = target.asm;
 		this.#target = target;
-		this.#usage = usageOf(body, target.globals);
-		const { vectors, variables, mostArguments } = this.#usage;
-		if (vectors.length > 0 && mostArguments !== undefined) throw new RangeError(`${name} keeps vectors while it calls`);
-		this.#storage = storageFor(this.#usage, pinned, target.x.vectors.registers);
+		this.#usage = analyzeFunction(body, target.globals);
+		const { vectors, variables, maxArguments } = this.#usage;
+		if (vectors.length > 0 && maxArguments !== undefined) throw new RangeError(`${name} has shared vectors, which a call would destroy`);
+		this.#storage = storageFor(this.#usage, pinned, target.asm.vectors.registers);
 		this.#savedRegisters = VARIABLE_REGISTERS.slice(0, variables.length);
-		let end = (mostArguments ?? 0) * WORD_BYTES;
+		let offset = (maxArguments ?? 0) * WORD_BYTES;
 		variables.forEach((variable, i) => {
 			const register = this.#savedRegisters[i];
-			this.#places.set(variable, register ?? { base: rsp, displacement: end });
-			if (register === undefined) end += WORD_BYTES;
+			this.#locations.set(variable, register ?? { base: rsp, displacement: offset });
+			if (register === undefined) offset += WORD_BYTES;
 		});
-		this.#temporaries = end;
+		this.#temporariesOffset = offset;
 	}
 
-	compile({ parameters, body }: FunctionNode, frameBytes: number): Outcome {
-		const x = this.#x;
-		for (const register of this.#savedRegisters) x.push(register);
+	compile({ parameters, body }: FunctionNode, frameBytes: number): FunctionStatistics {
+		const asm = this.#asm;
+		for (const register of this.#savedRegisters) asm.push(register);
 		// Windows extends the stack by one page at a time, when its guard page is touched.
-		for (let depth = STACK_PAGE; depth <= frameBytes; depth += STACK_PAGE) x.mov(rax, { base: rsp, displacement: -depth });
-		x.arithmetic("sub", rsp, { value: frameBytes });
-		/** Size of the saved registers and the return address. */
-		const above = (this.#savedRegisters.length + 1) * WORD_BYTES;
+		for (let depth = STACK_PAGE_BYTES; depth <= frameBytes; depth += STACK_PAGE_BYTES) asm.mov(rax, { base: rsp, displacement: -depth });
+		asm.arithmetic("sub", rsp, { value: frameBytes });
+		// The saved registers and the return address lie between the frame and the arguments.
+		const savedBytes = (this.#savedRegisters.length + 1) * WORD_BYTES;
 		parameters.forEach((parameter, i) => {
-			const place = this.#places.get(parameter.name);
-			if (place === undefined) return;
-			x.mov(typeof place === "number" ? place : rax, { base: rsp, displacement: frameBytes + above + i * WORD_BYTES });
-			if (typeof place !== "number") x.store(place, rax);
+			const location = this.#locations.get(parameter.name);
+			if (location === undefined) return;
+			asm.mov(typeof location === "number" ? location : rax, { base: rsp, displacement: frameBytes + savedBytes + i * WORD_BYTES });
+			if (typeof location !== "number") asm.store(location, rax);
 		});
 		this.#compileBody(body);
-		x.bind(this.#end);
-		x.arithmetic("add", rsp, { value: frameBytes });
-		for (const register of this.#savedRegisters.toReversed()) x.pop(register);
-		x.put(Code.Retnq);
+		asm.bind(this.#returnLabel);
+		asm.arithmetic("add", rsp, { value: frameBytes });
+		for (const register of this.#savedRegisters.toReversed()) asm.pop(register);
+		asm.emit(Code.Retnq);
 		// The stack pointer is aligned to the size of a vector at each call.
-		const bytes = this.#vectorPlace(this.#storage.slots.count).displacement + above;
-		return { cost: this.#cost, sharedVectors: this.#usage.vectors.length, frameBytes: alignedTo(x.vectors.bytes, bytes) - above };
+		const bytes = this.#slotAddress(this.#storage.slots.count).displacement + savedBytes;
+		return { cost: this.#cost, sharedVectors: this.#usage.vectors.length, frameBytes: alignedTo(asm.vectors.bytes, bytes) - savedBytes };
 	}
 
 	#compileBody(statements: Body): void {
 		for (const { steps, end } of basicBlocksOf(statements)) {
-			this.#held.clear();
-			const start = this.#x.length;
-			allocate(steps, this.#storage, this.#x, this);
-			this.#cost += this.#weight * (this.#x.length - start);
+			this.#cached.clear();
+			const start = this.#asm.length;
+			allocate(steps, this.#storage, this.#asm, this);
+			this.#cost += this.#weight * (this.#asm.length - start);
 			if (end !== undefined) this.#compileStatement(end);
 		}
 	}
 
 	#compileStatement(statement: Exclude<Statement, VectorNode>): void {
-		const x = this.#x;
+		const asm = this.#asm;
 		switch (statement.kind) {
 			case "set":
 				return this.set(statement);
 			case "storeNumber": {
 				const [pointer, value] = statement.parts;
 				return this.#withOperand(value, (source) => {
-					const memory = this.#pointer(pointer, statement.offset);
-					x.mov(rdx, source);
-					if (statement.bytes === WORD_BYTES) x.store(memory, rdx);
-					else x.put(Code.Mov_rm32_r32, [memory, Register.EDX]);
+					const memory = this.#freshAddress(pointer, statement.offset);
+					asm.mov(rdx, source);
+					if (statement.bytes === WORD_BYTES) asm.store(memory, rdx);
+					else asm.emit(Code.Mov_rm32_r32, [memory, Register.EDX]);
 				});
 			}
 			case "call":
@@ -149,91 +150,82 @@ class FunctionCode implements ScalarCode {
 				const [body, step] = statement.bodies;
 				const top = new Label();
 				const after = new Label();
-				const outer = this.#next;
-				this.#next = new Label();
+				const outer = this.#continueLabel;
+				this.#continueLabel = new Label();
 				this.#jumpIf(condition, false, after);
-				x.bind(top);
+				asm.bind(top);
 				this.#weight *= ASSUMED_ITERATIONS;
 				this.#compileBody(body);
-				x.bind(this.#next);
+				asm.bind(this.#continueLabel);
 				this.#compileBody(step);
 				this.#weight /= ASSUMED_ITERATIONS;
 				this.#jumpIf(condition, true, top);
-				x.bind(after);
-				this.#next = outer;
+				asm.bind(after);
+				this.#continueLabel = outer;
 				return;
 			}
-			case "if": {
-				const [yes, no] = statement.bodies;
-				return this.#choose(
-					statement.parts[0],
-					() => this.#compileBody(yes),
-					() => this.#compileBody(no),
-				);
-			}
+			case "if":
+				return this.#emitIfElse(statement.parts[0], statement.bodies, (body) => this.#compileBody(body));
 			case "return":
 				if (statement.parts[0] !== undefined) this.#evaluate(statement.parts[0]);
-				return x.jump(this.#end);
+				return asm.jump(this.#returnLabel);
 			case "continue":
-				return x.jump(this.#next);
+				return asm.jump(this.#continueLabel);
 		}
 	}
 
-	#choose(condition: Expression, yes: () => void, no: () => void): void {
+	#emitIfElse<T>(condition: Expression, [yes, no]: readonly [T, T], compileBranch: (branch: T) => void): void {
 		const otherwise = new Label();
 		const after = new Label();
 		this.#jumpIf(condition, false, otherwise);
-		yes();
-		this.#x.jump(after);
-		this.#x.bind(otherwise);
-		no();
-		this.#x.bind(after);
+		compileBranch(yes);
+		this.#asm.jump(after);
+		this.#asm.bind(otherwise);
+		compileBranch(no);
+		this.#asm.bind(after);
 	}
 
 	/** Jumps to the label if the condition has the wanted value. */
 	#jumpIf(condition: Expression, wanted: boolean, label: Label): void {
-		const isComparison = condition.kind === "operation" && condition.operator in OPPOSITES;
+		const isComparison = condition.kind === "operation" && condition.operator in NEGATED;
 		const [left, right] = isComparison ? condition.parts : [condition, ZERO];
 		const operator = isComparison ? (condition.operator as Condition) : "!=";
-		this.#withOperand(right, (source) => this.#x.arithmetic("cmp", this.#inRegister(left), source));
-		this.#x.jumpIf(wanted ? operator : OPPOSITES[operator], label);
+		this.#withOperand(right, (source) => this.#asm.arithmetic("cmp", this.#toRegister(left), source));
+		this.#asm.jumpIf(wanted ? operator : NEGATED[operator], label);
 	}
 
 	set({ name, parts: [value] }: Extract<Step, { kind: "set" }>): void {
-		const place = this.#placeOf(name);
-		if (typeof place !== "number") this.#x.store(place, this.#inRegister(value));
-		else if (value.kind === "operation" && value.operator === "+") this.#x.put(Code.Lea_r64_m, [place, this.#pointer(value, 0)]);
+		const location = this.#locationOf(name);
+		if (typeof location !== "number") this.#asm.store(location, this.#toRegister(value));
+		else if (value.kind === "operation" && value.operator === "+") this.#asm.emit(Code.Lea_r64_m, [location, this.#freshAddress(value, 0)]);
 		else if (value.kind === "load" && value.bytes === 1)
-			this.#x.put(Code.Movzx_r64_rm8, [place, this.#pointer(value.parts[0], value.offset)]);
-		else this.#x.mov(place, this.#simple(value) ?? this.#inRegister(value));
-		this.#held.clear();
+			this.#asm.emit(Code.Movzx_r64_rm8, [location, this.#freshAddress(value.parts[0], value.offset)]);
+		else this.#asm.mov(location, this.#directOperand(value) ?? this.#toRegister(value));
+		this.#cached.clear();
 	}
 
-	/** rax := the value */
+	/** Emits rax := value. */
 	#evaluate(value: Expression): void {
-		const x = this.#x;
+		const asm = this.#asm;
 		switch (value.kind) {
 			case "number":
-				return x.mov(rax, value);
+				return asm.mov(rax, value);
 			case "variable":
-				return x.mov(rax, this.#placeOf(value.name));
+				return asm.mov(rax, this.#locationOf(value.name));
 			case "load": {
-				const memory = this.#pointer(value.parts[0], value.offset);
-				if (value.bytes === 1) return x.put(Code.Movzx_r64_rm8, [rax, memory]);
-				return value.bytes === WORD_BYTES ? x.mov(rax, memory) : x.movShort(rax, memory);
+				const memory = this.#freshAddress(value.parts[0], value.offset);
+				if (value.bytes === 1) return asm.emit(Code.Movzx_r64_rm8, [rax, memory]);
+				return value.bytes === WORD_BYTES ? asm.mov(rax, memory) : asm.mov32(rax, memory);
 			}
 			case "choice": {
 				const [condition, yes, no] = value.parts;
-				return this.#choose(
-					condition,
-					() => this.#evaluate(yes),
-					() => this.#evaluate(no),
-				);
+				return this.#emitIfElse(condition, [yes, no], (branch) => this.#evaluate(branch));
 			}
 			case "operation": {
 				const { operator, parts } = value;
-				if (operator in OPPOSITES) return this.#evaluate({ kind: "choice", parts: [value, ONE, ZERO] });
-				const isSwapped = "+*&".includes(operator) && this.#simple(parts[1]) === undefined && this.#simple(parts[0]) !== undefined;
+				if (operator in NEGATED) return this.#evaluate({ kind: "choice", parts: [value, ONE, ZERO] });
+				const isSwapped =
+					"+*&".includes(operator) && this.#directOperand(parts[1]) === undefined && this.#directOperand(parts[0]) !== undefined;
 				const [left, right] = isSwapped ? (parts.toReversed() as [Expression, Expression]) : parts;
 				return this.#withOperand(right, (source) => {
 					this.#evaluate(left);
@@ -245,82 +237,84 @@ class FunctionCode implements ScalarCode {
 		}
 	}
 
-	/** rax := rax (operator) the source */
+	/** Emits rax := rax (operator) source. */
 	#compute(operator: string, source: Operand | Constant): void {
-		const x = this.#x;
+		const asm = this.#asm;
 		const operation = OPERATIONS[operator];
-		if (operation !== undefined) return x.arithmetic(operation, rax, source);
+		if (operation !== undefined) return asm.arithmetic(operation, rax, source);
 		if (operator === "*")
-			return isConstant(source) ? x.put(Code.Imul_r64_rm64_imm32, [rax, rax, source]) : x.put(Code.Imul_r64_rm64, [rax, source]);
+			return isConstant(source) ? asm.emit(Code.Imul_r64_rm64_imm32, [rax, rax, source]) : asm.emit(Code.Imul_r64_rm64, [rax, source]);
 		if (operator === "<<" || operator === ">>") {
-			if (isConstant(source)) return x.put(operator === "<<" ? Code.Shl_rm64_imm8 : Code.Sar_rm64_imm8, [rax, source]);
-			x.mov(rcx, source);
-			return x.put(operator === "<<" ? Code.Shl_rm64_CL : Code.Sar_rm64_CL, [rax, Register.CL]);
+			if (isConstant(source)) return asm.emit(operator === "<<" ? Code.Shl_rm64_imm8 : Code.Sar_rm64_imm8, [rax, source]);
+			asm.mov(rcx, source);
+			return asm.emit(operator === "<<" ? Code.Shl_rm64_CL : Code.Sar_rm64_CL, [rax, Register.CL]);
 		}
 		// Division: rdx and rax hold the dividend; rax becomes the quotient and rdx the remainder.
-		if (isConstant(source)) x.mov(rcx, source);
-		x.put(Code.Cqo);
-		x.put(Code.Idiv_rm64, [isConstant(source) ? rcx : source]);
-		if (operator === "%") x.mov(rax, rdx);
+		if (isConstant(source)) asm.mov(rcx, source);
+		asm.emit(Code.Cqo);
+		asm.emit(Code.Idiv_rm64, [isConstant(source) ? rcx : source]);
+		if (operator === "%") asm.mov(rax, rdx);
 	}
 
 	#call({ name, parts }: Call): void {
 		const label = this.#target.functions.get(name);
+		// A nested call would overwrite the arguments that are already on the stack.
 		if (parts.some((value, i) => i > 0 && hasCall(value))) throw new SyntaxError(`${name}: only the first argument may have a call in it`);
+		// The only built-in functions that are left after parsing are the atomic operations.
 		if (label === undefined) {
 			return this.#withOperand(parts[1] ?? ZERO, (source) => {
 				this.#evaluate(parts[0] ?? ZERO);
-				putAtomic(this.#x, name, source);
+				emitAtomic(this.#asm, name, source);
 			});
 		}
-		parts.forEach((value, i) => this.#x.store({ base: rsp, displacement: i * WORD_BYTES }, this.#inRegister(value)));
-		this.#x.call(label);
+		parts.forEach((value, i) => this.#asm.store({ base: rsp, displacement: i * WORD_BYTES }, this.#toRegister(value)));
+		this.#asm.call(label);
 	}
 
-	/** Calls `use` with an operand for the value that stays valid while rax is computed. */
+	/** Calls `use` with the value as an operand that remains valid while rax is overwritten. A computed value is stored in the frame for this. */
 	#withOperand(value: Expression, use: (source: Operand | Constant) => void): void {
-		const source = this.#simple(value);
+		const source = this.#directOperand(value);
 		if (source !== undefined) return use(source);
-		if (this.#temporariesInUse === MOST_TEMPORARIES) throw new RangeError("an expression is too deep");
-		const place = { base: rsp, displacement: this.#temporaries + this.#temporariesInUse * WORD_BYTES };
+		if (this.#temporariesInUse === MAX_TEMPORARIES) throw new RangeError("an expression is too deep");
+		const location = { base: rsp, displacement: this.#temporariesOffset + this.#temporariesInUse * WORD_BYTES };
 		this.#evaluate(value);
-		this.#x.store(place, rax);
+		this.#asm.store(location, rax);
 		this.#temporariesInUse++;
-		use(place);
+		use(location);
 		this.#temporariesInUse--;
 	}
 
-	/** The register that holds the value: that of the variable, or rax. */
-	#inRegister(value: Expression): number {
-		const source = this.#simple(value);
+	/** Returns the register of a variable that has one. Any other value is computed in rax. */
+	#toRegister(value: Expression): number {
+		const source = this.#directOperand(value);
 		if (typeof source === "number") return source;
 		this.#evaluate(value);
 		return rax;
 	}
 
-	/** The value as an operand, if that takes no code: a constant or a variable. */
-	#simple(value: Expression): Operand | Constant | undefined {
+	/** Returns the value as an operand if it is a constant or a variable, which need no code. */
+	#directOperand(value: Expression): Operand | Constant | undefined {
 		if (value.kind === "number") return value;
-		return value.kind === "variable" ? this.#placeOf(value.name) : undefined;
+		return value.kind === "variable" ? this.#locationOf(value.name) : undefined;
 	}
 
-	#placeOf(name: string): Register | Address {
-		const place = this.#places.get(name);
-		if (place !== undefined) return place;
+	#locationOf(name: string): Register | Address {
+		const location = this.#locations.get(name);
+		if (location !== undefined) return location;
 		const global = this.#target.globals.indexOf(name);
 		if (global < 0) throw new SyntaxError(`${name} is not known`);
 		return { base: GLOBALS_REGISTER, displacement: global * WORD_BYTES };
 	}
 
-	/** The memory operand for a pointer, valid for one instruction. It may overwrite the scratch registers. */
-	#pointer(pointer: Expression, offset: number): Address {
-		this.#held.clear();
+	/** Like #address(), for scalar code, where the scratch registers may have changed since the last address. */
+	#freshAddress(pointer: Expression, offset: number): Address {
+		this.#cached.clear();
 		return this.#address(pointer, offset);
 	}
 
-	/** Uses x86's addressing modes for a name, or for the sum of two of which one may be scaled by 2, 4 or 8; computes anything else in rax. */
+	/** Returns a memory operand for the next instruction. x86 can address base + index * scale + constant; any other pointer is computed in rax. */
 	#address(pointer: Expression, offset: number): Address {
-		if (pointer.kind === "variable") return { base: this.#hold(pointer.name), displacement: offset };
+		if (pointer.kind === "variable") return { base: this.#addressRegister(pointer.name), displacement: offset };
 		if (pointer.kind === "operation" && pointer.operator === "+") {
 			const [base, other] = pointer.parts;
 			if (other.kind === "number") return this.#address(base, offset + other.value);
@@ -328,37 +322,39 @@ class FunctionCode implements ScalarCode {
 				other.kind === "operation" && other.operator === "<<" && other.parts[1].kind === "number" && other.parts[1].value <= 3;
 			const [index, bits] = isShifted ? other.parts : [other, ZERO];
 			if (base.kind === "variable" && index.kind === "variable" && bits.kind === "number")
-				return { base: this.#hold(base.name), index: this.#hold(index.name), scale: 2 ** bits.value, displacement: offset };
+				return {
+					base: this.#addressRegister(base.name),
+					index: this.#addressRegister(index.name),
+					scale: 2 ** bits.value,
+					displacement: offset,
+				};
 		}
 		this.#evaluate(pointer);
-		this.#held.clear();
+		this.#cached.clear();
 		return { base: rax, displacement: offset };
 	}
 
-	/** The variable's register, or a scratch register that holds it until the next computation. */
-	#hold(name: string): Register {
-		const place = this.#placeOf(name);
-		if (typeof place === "number") return place;
-		const known = this.#held.get(name);
-		const [oldest] = this.#held;
-		const free = SCRATCH_REGISTERS[this.#held.size];
-		if (known === undefined && free === undefined && oldest !== undefined) this.#held.delete(oldest[0]);
-		const register = known ?? free ?? oldest?.[1] ?? rax;
-		if (known === undefined) this.#x.mov(register, place);
-		this.#held.delete(name);
-		this.#held.set(name, register);
+	/** Returns the variable's register. A variable in memory is loaded into a scratch register, unless it is still there. */
+	#addressRegister(name: string): Register {
+		const location = this.#locationOf(name);
+		if (typeof location === "number") return location;
+		const cached = this.#cached.get(name);
+		const register = cached ?? SCRATCH_REGISTERS[this.#cached.size] ?? evictOldest(this.#cached);
+		if (cached === undefined) this.#asm.mov(register, location);
+		this.#cached.delete(name);
+		this.#cached.set(name, register);
 		return register;
 	}
 
-	memory(place: Place): Memory {
-		if ("slot" in place) return this.#vectorPlace(place.slot);
-		if (place.pointer === undefined) return { label: this.#target.constants, displacement: place.offset };
-		return this.#address(place.pointer, place.offset);
+	memory(location: Location): Memory {
+		if ("slot" in location) return this.#slotAddress(location.slot);
+		if (location.pointer === undefined) return { label: this.#target.constants, displacement: location.offset };
+		return this.#address(location.pointer, location.offset);
 	}
 
-	#vectorPlace(slot: number): Address {
-		const { bytes } = this.#x.vectors;
-		const start = alignedTo(bytes, this.#temporaries + MOST_TEMPORARIES * WORD_BYTES);
+	#slotAddress(slot: number): Address {
+		const { bytes } = this.#asm.vectors;
+		const start = alignedTo(bytes, this.#temporariesOffset + MAX_TEMPORARIES * WORD_BYTES);
 		return { base: rsp, displacement: start + slot * bytes };
 	}
 }

@@ -1,100 +1,94 @@
-// Inlines short functions, because calls would take a third of the time of a short transform. For example, if square(n) returns n * n, then `total =
-// square(a) + b` becomes `total = a * a + b`.
-import {
-	type Body,
-	type Call,
-	type Expression,
-	type FunctionNode,
-	isVector,
-	type Module,
-	type Statement,
-	within,
-	withParts,
-} from "./syntax-tree.ts";
+// The inlining pass of the compiler that translates kernels into machine code (module.ts). Without it, calls would take a third of the time of a short
+// squaring. It works on the syntax tree, and handles two cases:
+//
+//   A function that only returns an expression is substituted into the caller's expression: `square(a) + b` becomes `a * a + b`.
+//   A call statement is replaced by the function's statements, if they are few. Its variables get a suffix, so that they differ from the caller's.
+import { flatten, isVector, mapParts } from "./syntax-tree.ts";
+import type { Body, Call, Expression, FunctionNode, Module, Statement } from "./syntax-tree.ts";
 
-/** The call of a longer function takes little time in comparison with its work. */
-const MOST_STATEMENTS = 16;
+/** For a longer function, the call takes little time in comparison with its work. */
+const MAX_INLINED_STATEMENTS = 16;
+
+/** What the parameters and variables of an inlined function are replaced by. */
+type Substitutions = ReadonlyMap<string, Expression>;
 
 /** Returns the functions of the module after inlining, without those that are no longer called. */
 export function inlineShortFunctions({ functions, globals }: Module): FunctionNode[] {
-	/** Functions that have not been processed yet, and the results of the others. */
-	const given = new Map(functions.map((node) => [node.name, node]));
-	const done = new Map<string, FunctionNode>();
-	const called = new Set<string>();
-	/** The number of inlined calls. It makes the names of their variables unique. */
-	let copies = 0;
+	const pending = new Map(functions.map((node) => [node.name, node]));
+	const processed = new Map<string, FunctionNode>();
+	const stillCalled = new Set<string>();
+	let suffix = 0;
+	const all = functions.flatMap(({ name }) => processFunction(name) ?? []);
+	return all.filter(({ name, exported }) => exported || stillCalled.has(name));
 
-	/** The function, after inlining into it; undefined for built-in functions, and for one that is being processed. */
-	const inlinedFunction = (name: string): FunctionNode | undefined => {
-		const node = given.get(name);
-		if (node === undefined) return done.get(name);
-		given.delete(name);
-		done.set(name, { ...node, body: renamed(node.body, new Map()) });
-		return done.get(name);
-	};
+	/** Returns the function after inlining the calls in it. Returns undefined for a built-in function, and for a recursive call. */
+	function processFunction(name: string): FunctionNode | undefined {
+		const node = pending.get(name);
+		pending.delete(name);
+		if (node !== undefined) processed.set(name, { ...node, body: rewriteBody(node.body, new Map()) });
+		return processed.get(name);
+	}
 
-	/** The statements with variables replaced by `values`, and with calls inlined. */
-	const renamed = (statements: Body, values: Values): Body =>
-		statements.flatMap((statement) => {
-			if (statement.kind === "call") {
-				const call = withParts(statement.parts[0], (value) => valueOf(value, values));
-				return inlinedCall(call);
+	/** Applies the substitutions to the statements, and inlines the calls in them. */
+	function rewriteBody(statements: Body, substitutions: Substitutions): Body {
+		const rewrite = (value: Expression) => rewriteExpression(value, substitutions);
+		return statements.flatMap((original): Body => {
+			if (original.kind === "call") return inlineCall(mapParts(original.parts[0], rewrite));
+			const statement = mapParts(original, rewrite);
+			if ("bodies" in statement) {
+				const [first, second] = statement.bodies;
+				return [{ ...statement, bodies: [rewriteBody(first, substitutions), rewriteBody(second, substitutions)] }];
 			}
-			const own = withParts(statement, (value) => valueOf(value, values));
-			const whole = "bodies" in own ? { ...own, bodies: [renamed(own.bodies[0], values), renamed(own.bodies[1], values)] as const } : own;
-			const name = whole.kind === "set" ? values.get(whole.name) : undefined;
-			return [whole.kind === "set" && name?.kind === "variable" ? { ...whole, name: name.name } : whole];
+			if (statement.kind !== "set") return [statement];
+			const renamed = substitutions.get(statement.name);
+			return [renamed?.kind === "variable" ? { ...statement, name: renamed.name } : statement];
 		});
+	}
 
-	/** A call of a function that only returns an expression is replaced by that expression. */
-	const valueOf = (value: Expression, values: Values): Expression => {
-		if (value.kind === "variable") return values.get(value.name) ?? value;
-		const own = withParts(value, (part) => valueOf(part, values));
-		if (own.kind !== "call") return own;
-		const node = inlinedFunction(own.name);
-		const [only, second] = node?.body ?? [];
-		const result = only?.kind === "return" && second === undefined ? only.parts[0] : undefined;
-		if (node !== undefined && result !== undefined && own.parts.every(isSimple)) return valueOf(result, valuesFor(node, own));
-		called.add(own.name);
-		return own;
-	};
+	function rewriteExpression(original: Expression, substitutions: Substitutions): Expression {
+		if (original.kind === "variable") return substitutions.get(original.name) ?? original;
+		const value = mapParts(original, (part) => rewriteExpression(part, substitutions));
+		if (value.kind !== "call") return value;
+		const callee = processFunction(value.name);
+		const [first, second] = callee?.body ?? [];
+		const result = first?.kind === "return" && second === undefined ? first.parts[0] : undefined;
+		if (callee !== undefined && result !== undefined && value.parts.every(isStable))
+			return rewriteExpression(result, argumentsByName(callee, value));
+		stillCalled.add(value.name);
+		return value;
+	}
 
-	/** Replaces the call of a short function by its statements, with its variables renamed. */
-	const inlinedCall = (call: Call): Body => {
-		const node = inlinedFunction(call.name);
-		if (node === undefined || !canBeInlined(node)) {
-			called.add(call.name);
+	/** Returns the statements that replace a call statement. */
+	function inlineCall(call: Call): Body {
+		const callee = processFunction(call.name);
+		if (callee === undefined || !canBeInlined(callee)) {
+			stillCalled.add(call.name);
 			return [{ kind: "call", parts: [call] }];
 		}
-		copies++;
-		const names = within(node.body).flatMap((each) => (each.kind === "set" && !globals.includes(each.name) ? [each.name] : []));
-		const own = new Map(names.map((name) => [name, `${name}_${copies}`]));
-		const values = new Map<string, Expression>(valuesFor(node, call));
-		const sets = node.parameters.flatMap(({ name }, i): Statement[] => {
-			const value = call.parts[i] as Expression;
-			if (isSimple(value) && !own.has(name)) return [];
-			own.set(name, `${name}_${copies}`);
-			return [{ kind: "set", name: `${name}_${copies}`, parts: [value] }];
-		});
-		for (const [name, copy] of own) values.set(name, { kind: "variable", name: copy });
-		return [...sets, ...renamed(node.body, values)];
-	};
+		suffix++;
+		const substitutions = argumentsByName(callee, call);
+		const locals = new Set(flatten(callee.body).flatMap((each) => (each.kind === "set" && !globals.includes(each.name) ? each.name : [])));
+		// A parameter needs a variable of its own unless its argument is stable and the function never assigns to it.
+		const copied = [...substitutions].filter(([name, value]) => locals.has(name) || !isStable(value));
+		const copies = copied.map(([name, value]): Statement => ({ kind: "set", name: `${name}_${suffix}`, parts: [value] }));
+		for (const [name] of copied) locals.add(name);
+		for (const name of locals) substitutions.set(name, { kind: "variable", name: `${name}_${suffix}` });
+		return [...copies, ...rewriteBody(callee.body, substitutions)];
+	}
 
-	const isSimple = (value: Expression): boolean => value.kind === "number" || (value.kind === "variable" && !globals.includes(value.name));
-
-	const all = functions.map(({ name }) => inlinedFunction(name)).filter((node) => node !== undefined);
-	return all.filter(({ name, exported }) => exported || called.has(name));
+	/** Whether the value is a constant or a variable of the caller: it is free to evaluate, and the called function cannot change it. */
+	function isStable(value: Expression): boolean {
+		return value.kind === "number" || (value.kind === "variable" && !globals.includes(value.name));
+	}
 }
 
-type Values = ReadonlyMap<string, Expression>;
-
-function valuesFor({ parameters }: FunctionNode, { parts }: Call): Values {
+function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<string, Expression> {
 	return new Map(parameters.map(({ name }, i) => [name, parts[i] as Expression]));
 }
 
-/** Only without vectors, which cannot live across calls, without a return statement, and without recursion. */
+/** The function must not return early or call itself. It must not use vectors, because the caller may make calls, which preserve no vector registers. */
 function canBeInlined({ name, body }: FunctionNode): boolean {
-	const all = within(body);
+	const all = flatten(body);
 	const isPlain = all.every((each) => !isVector(each) && each.kind !== "return" && !(each.kind === "call" && each.parts[0].name === name));
-	return isPlain && all.length <= MOST_STATEMENTS;
+	return isPlain && all.length <= MAX_INLINED_STATEMENTS;
 }

@@ -1,22 +1,27 @@
-// The compiler's intermediate representation, a syntax tree, and its parser. The scalar code of a description is a subset of AssemblyScript, which
-// a TypeScript parser reads; anything outside that subset throws. All integers have 64 bits, so expressions have no types.
+// The front end of the compiler that translates kernels into x86-64 machine code (module.ts): the types of its syntax tree, and the parser.
+//
+// The input (../../kernel/description.ts) is a list of vector statements and of lines of scalar code, in a small subset of AssemblyScript. The parser
+// replaces each vector statement by a placeholder call, lets a TypeScript parser read the text, and converts the result. Anything outside of the subset
+// throws. All scalars are 64-bit integers, so expressions have no types.
 import { parseAst } from "rolldown/parseAst";
 import type { Condition } from "./assembler.ts";
 import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } from "../../kernel/description.ts";
 
 type Operator = Condition | "+" | "-" | "*" | "/" | "%" | "&" | "<<" | ">>";
 
-/** `parts` are the subexpressions. */
+/** Each kind of node has its subexpressions in `parts`, so that one function can walk all kinds. */
 export type Expression =
 	| { readonly kind: "number"; readonly value: number }
-	/** A variable of the function or of the module. Its scope is the whole function. */
+	/** A global or a local variable. The scope of a local variable is the whole function. */
 	| { readonly kind: "variable"; readonly name: string }
 	/** Comparisons return 1 or 0. */
 	| { readonly kind: "operation"; readonly operator: Operator; readonly parts: readonly [left: Expression, right: Expression] }
 	| { readonly kind: "choice"; readonly parts: readonly [condition: Expression, yes: Expression, no: Expression] }
 	/** Loads 1 byte zero-extended, 4 bytes sign-extended, or 8. */
-	| { readonly kind: "load"; readonly bytes: number; readonly offset: number; readonly parts: readonly [pointer: Expression] }
+	| (Access & { readonly kind: "load"; readonly parts: readonly [pointer: Expression] })
 	| Call;
+
+type Access = { readonly bytes: number; readonly offset: number };
 
 export interface Call {
 	readonly kind: "call";
@@ -28,12 +33,7 @@ export interface Call {
 export type Statement =
 	| { readonly kind: "set"; readonly name: string; readonly parts: readonly [value: Expression] }
 	/** Stores the lower 4 bytes, or all 8. */
-	| {
-			readonly kind: "storeNumber";
-			readonly bytes: number;
-			readonly offset: number;
-			readonly parts: readonly [pointer: Expression, value: Expression];
-	  }
+	| (Access & { readonly kind: "storeNumber"; readonly parts: readonly [pointer: Expression, value: Expression] })
 	| { readonly kind: "call"; readonly parts: readonly [call: Call] }
 	/** A for or while loop. `step` is what a for statement does after each iteration, and where "continue" jumps to. */
 	| { readonly kind: "loop"; readonly parts: readonly [condition: Expression]; readonly bodies: readonly [body: Body, step: Body] }
@@ -42,7 +42,7 @@ export type Statement =
 	| { readonly kind: "continue"; readonly parts: readonly [] }
 	| VectorNode;
 
-/** A vector statement of the description, with its pointer parsed as a part. Without one it reads the kernel's constants. */
+/** A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the kernel's constants. */
 export type VectorNode = VectorStatement & { readonly parts: readonly Expression[] };
 
 export type Body = readonly Statement[];
@@ -51,13 +51,13 @@ export interface FunctionNode {
 	readonly name: string;
 	/** Whether it gets entry points for the host (system.ts). */
 	readonly exported: boolean;
-	/** isShort: the host passes only 32 bits. */
-	readonly parameters: readonly { readonly name: string; readonly isShort: boolean }[];
+	/** is32Bit: the parameter has the type i32, so the host passes only 32 bits. */
+	readonly parameters: readonly { readonly name: string; readonly is32Bit: boolean }[];
 	readonly body: Body;
 }
 
 export interface Module {
-	/** Variables of the whole module, in order. */
+	/** The names of the global variables, in order. */
 	readonly globals: readonly string[];
 	readonly functions: readonly FunctionNode[];
 	readonly constants: readonly number[];
@@ -69,9 +69,9 @@ export function isVector(statement: Statement): statement is VectorNode {
 	return VECTOR_KINDS.has(statement.kind);
 }
 
-/** A copy with each part changed. */
-export function withParts<Whole extends Expression | Statement>(whole: Whole, change: (part: Expression) => Expression): Whole {
-	return "parts" in whole ? { ...whole, parts: whole.parts.map(change) } : whole;
+/** Returns a copy of the node in which `change` has replaced each part. */
+export function mapParts<T extends Expression | Statement>(node: T, change: (part: Expression) => Expression): T {
+	return "parts" in node ? { ...node, parts: node.parts.map(change) } : node;
 }
 
 export function namesIn(value: Expression): string[] {
@@ -83,22 +83,23 @@ export function hasCall(value: Expression): boolean {
 	return value.kind === "call" || ("parts" in value && value.parts.some(hasCall));
 }
 
-/** The statements and all statements nested in them. */
-export function within(statements: Body): Statement[] {
-	return statements.flatMap((each) => ("bodies" in each ? [each, ...each.bodies.flatMap(within)] : [each]));
+/** Returns the statements and all statements nested in them. */
+export function flatten(statements: Body): Statement[] {
+	return statements.flatMap((each) => ("bodies" in each ? [each, ...each.bodies.flatMap(flatten)] : [each]));
 }
 
-type Node = ReturnType<typeof parseAst>["body"][number];
-type Value = Extract<Node, { type: "ExpressionStatement" }>["expression"];
-type Action = Value | Extract<Node, { type: "VariableDeclaration" }> | null;
-type CallNode = Extract<Value, { type: "CallExpression" }>;
-type Operand = CallNode["arguments"][number] | Extract<Value, { type: "BinaryExpression" }>["left"];
-type Place = Pick<Node, "start" | "end">;
+// The TypeScript parser's nodes. It does not export their types by name.
+type AstStatement = ReturnType<typeof parseAst>["body"][number];
+type AstExpression = Extract<AstStatement, { type: "ExpressionStatement" }>["expression"];
+type AstAction = AstExpression | Extract<AstStatement, { type: "VariableDeclaration" }> | null;
+type AstCall = Extract<AstExpression, { type: "CallExpression" }>;
+type AstOperand = AstCall["arguments"][number] | Extract<AstExpression, { type: "BinaryExpression" }>["left"];
+type Span = Pick<AstStatement, "start" | "end">;
 
-/** In the parsed text, a call of this name stands for a vector statement. Its arguments are the statement's index in the description and its pointer. */
-const VECTOR = "vector";
+/** The placeholder for a vector statement is the call vector(index of the statement, pointer). */
+const VECTOR_MARKER = "vector";
 /** Bytes of the types that can be loaded and stored. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended. */
-const BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4, "<f64>": 8 };
+const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4, "<f64>": 8 };
 /** Conversions between integer types, which have no effect here. */
 const CONVERSIONS = new Set(["usize", "i64", "i32"]);
 const OPERATORS = new Set(["==", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "&", "<<", ">>"]);
@@ -114,7 +115,7 @@ class Parser {
 	constructor(items: readonly Item[]) {
 		this.#items = items;
 		const pointerOf = (item: VectorStatement) => ("pointer" in item && item.pointer !== CONSTANTS_NAME ? `, ${item.pointer}` : "");
-		this.#text = items.map((item, i) => (typeof item === "string" ? item : `${VECTOR}(${i}${pointerOf(item)});`)).join("\n");
+		this.#text = items.map((item, i) => (typeof item === "string" ? item : `${VECTOR_MARKER}(${i}${pointerOf(item)});`)).join("\n");
 	}
 
 	module(): Pick<Module, "globals" | "functions"> {
@@ -125,46 +126,47 @@ class Parser {
 			const declared = exported ? node.declaration : node;
 			if (declared?.type === "VariableDeclaration") globals.push(...declared.declarations.map(({ id }) => this.#nameAt(id)));
 			else if (declared?.type === "FunctionDeclaration") {
-				const parameters = declared.params.map((each) => ({ name: this.#nameAt(each), isShort: this.#textAt(each).endsWith("i32") }));
+				const parameters = declared.params.map((each) => ({ name: this.#nameAt(each), is32Bit: this.#textAt(each).endsWith("i32") }));
 				functions.push({ name: this.#nameAt(declared.id), exported, parameters, body: this.#body(...(declared.body?.body ?? [])) });
 			} else this.#fail(node);
 		}
 		return { globals, functions };
 	}
 
-	#body(...nodes: readonly (Node | null)[]): Body {
+	#body(...nodes: readonly (AstStatement | null)[]): Body {
 		return nodes.flatMap((node) => (node === null ? [] : this.#statement(node)));
 	}
 
-	#statement(node: Node): Body {
+	#statement(node: AstStatement): Body {
 		switch (node.type) {
 			case "BlockStatement":
 				return this.#body(...node.body);
 			case "VariableDeclaration":
-				return this.#action(node);
+				return this.#simpleStatement(node);
 			case "ExpressionStatement":
-				return this.#action(node.expression);
+				return this.#simpleStatement(node.expression);
 			case "ForStatement": {
-				const condition = this.#value(node.test ?? this.#fail(node));
+				const condition = this.#expression(node.test ?? this.#fail(node));
 				return [
-					...this.#action(node.init),
-					{ kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#action(node.update)] },
+					...this.#simpleStatement(node.init),
+					{ kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#simpleStatement(node.update)] },
 				];
 			}
 			case "WhileStatement":
-				return [{ kind: "loop", parts: [this.#value(node.test)], bodies: [this.#body(node.body), []] }];
+				return [{ kind: "loop", parts: [this.#expression(node.test)], bodies: [this.#body(node.body), []] }];
 			case "IfStatement":
-				return [{ kind: "if", parts: [this.#value(node.test)], bodies: [this.#body(node.consequent), this.#body(node.alternate)] }];
+				return [{ kind: "if", parts: [this.#expression(node.test)], bodies: [this.#body(node.consequent), this.#body(node.alternate)] }];
 			case "SwitchStatement": {
-				const value = this.#value(node.discriminant);
+				const value = this.#expression(node.discriminant);
+				// A switch becomes a chain of if statements. Every case must end with a break.
 				return node.cases.reduceRight<Body>((otherwise, { test, consequent }) => {
-					const isCase = operation("==", value, this.#value(test ?? this.#fail(node)));
+					const isCase = operation("==", value, this.#expression(test ?? this.#fail(node)));
 					if (consequent.at(-1)?.type !== "BreakStatement") return this.#fail(node);
 					return [{ kind: "if", parts: [isCase], bodies: [this.#body(...consequent.slice(0, -1)), otherwise] }];
 				}, []);
 			}
 			case "ReturnStatement":
-				return [{ kind: "return", parts: node.argument === null ? [] : [this.#value(node.argument)] }];
+				return [{ kind: "return", parts: node.argument === null ? [] : [this.#expression(node.argument)] }];
 			case "ContinueStatement":
 				return [{ kind: "continue", parts: [] }];
 			default:
@@ -173,16 +175,14 @@ class Parser {
 	}
 
 	/** A declaration, an assignment, a store or a call. */
-	#action(node: Action): Body {
+	#simpleStatement(node: AstAction): Body {
 		switch (node?.type) {
 			case undefined:
 				return [];
 			case "VariableDeclaration":
-				return node.declarations.map(({ id, init }) => {
-					return { kind: "set", name: this.#nameAt(id), parts: [this.#value(init ?? this.#fail(node))] };
-				});
+				return node.declarations.map(({ id, init }) => this.#assignment(id, "", this.#expression(init ?? this.#fail(node))));
 			case "AssignmentExpression":
-				return [this.#assignment(node.left, node.operator.slice(0, -1), this.#value(node.right))];
+				return [this.#assignment(node.left, node.operator.slice(0, -1), this.#expression(node.right))];
 			case "UpdateExpression":
 				return [this.#assignment(node.argument, node.operator.charAt(0), number(1))];
 			case "CallExpression":
@@ -192,45 +192,48 @@ class Parser {
 		}
 	}
 
-	/** operator: the operator of a compound assignment, or "". */
-	#assignment(place: Place, operator: string, given: Expression): Statement {
-		const name = this.#nameAt(place);
-		return { kind: "set", name, parts: [operator === "" ? given : operation(operator, { kind: "variable", name }, given)] };
+	/** `operator` is "+" for `+=` and so on, and "" for a plain assignment. */
+	#assignment(span: Span, operator: string, value: Expression): Statement {
+		const name = this.#nameAt(span);
+		return { kind: "set", name, parts: [operator === "" ? value : operation(operator, { kind: "variable", name }, value)] };
 	}
 
-	#callStatement(node: CallNode): Statement {
+	#callStatement(node: AstCall): Statement {
 		const name = this.#nameAt(node.callee);
-		const parts = node.arguments.map((each) => this.#value(each));
+		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second = number(0), offset] = parts;
 		if (name === "store") return { kind: "storeNumber", bytes: this.#bytesOf(node), offset: constant(offset), parts: [first, second] };
-		const vector = name === VECTOR ? this.#items[constant(first)] : undefined;
+		const vector = name === VECTOR_MARKER ? this.#items[constant(first)] : undefined;
 		if (typeof vector === "object") return { ...vector, parts: parts.slice(1) };
 		return { kind: "call", parts: [{ kind: "call", name, parts }] };
 	}
 
-	#value(node: Operand): Expression {
+	#expression(node: AstOperand): Expression {
 		switch (node.type) {
 			case "Literal":
 				return number(Number(this.#textAt(node)));
 			case "Identifier":
 				return { kind: "variable", name: node.name };
 			case "UnaryExpression":
-				return node.operator === "-" ? number(-constant(this.#value(node.argument))) : this.#fail(node);
+				return node.operator === "-" ? number(-constant(this.#expression(node.argument))) : this.#fail(node);
 			case "BinaryExpression":
 			case "LogicalExpression":
-				return operation(node.operator, this.#value(node.left), this.#value(node.right));
+				return operation(node.operator, this.#expression(node.left), this.#expression(node.right));
 			case "ConditionalExpression":
-				return { kind: "choice", parts: [this.#value(node.test), this.#value(node.consequent), this.#value(node.alternate)] };
+				return {
+					kind: "choice",
+					parts: [this.#expression(node.test), this.#expression(node.consequent), this.#expression(node.alternate)],
+				};
 			case "CallExpression":
-				return this.#valueOfCall(node);
+				return this.#callExpression(node);
 			default:
 				return this.#fail(node);
 		}
 	}
 
-	#valueOfCall(node: CallNode): Expression {
+	#callExpression(node: AstCall): Expression {
 		const name = this.#nameAt(node.callee);
-		const parts = node.arguments.map((each) => this.#value(each));
+		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second] = parts;
 		if (CONVERSIONS.has(name)) return first;
 		// On x86-64 aligned loads of up to 8 bytes are atomic.
@@ -240,21 +243,21 @@ class Parser {
 		return { kind: "choice", parts: [operation(name === "min" ? "<" : ">", first, second), first, second] };
 	}
 
-	#bytesOf(node: CallNode): number {
-		return BYTES[this.#textAt(node.typeArguments)] ?? this.#fail(node);
+	#bytesOf(node: AstCall): number {
+		return TYPE_BYTES[this.#textAt(node.typeArguments)] ?? this.#fail(node);
 	}
 
 	/** The name, without a type annotation. */
-	#nameAt(place: Place | null | undefined): string {
-		return this.#textAt(place).split(":", 1)[0] ?? "";
+	#nameAt(span: Span | null | undefined): string {
+		return this.#textAt(span).split(":", 1)[0] ?? "";
 	}
 
-	#textAt(place: Place | null | undefined): string {
-		return this.#text.slice(place?.start ?? 0, place?.end ?? 0);
+	#textAt(span: Span | null | undefined): string {
+		return this.#text.slice(span?.start ?? 0, span?.end ?? 0);
 	}
 
-	#fail(place: Place | null): never {
-		throw new SyntaxError(`not supported: ${this.#textAt(place)}`);
+	#fail(span: Span | null): never {
+		throw new SyntaxError(`not supported: ${this.#textAt(span)}`);
 	}
 }
 
@@ -267,10 +270,10 @@ function constant(value: Expression = number(0)): number {
 	return value.value;
 }
 
-/** Simplifies operations with a constant. A division by a power of 2 becomes a shift, as kernels never divide negative numbers. */
+/** Creates an operation, simplified if one operand is a constant. A division by a power of 2 becomes a shift, as kernels never divide negative numbers. */
 function operation(operator: string, left: Expression, right: Expression): Expression {
 	if (operator === "&&") return { kind: "choice", parts: [left, right, number(0)] };
-	if (!OPERATORS.has(operator)) throw new SyntaxError(`no operation ${operator}`);
+	if (!OPERATORS.has(operator)) throw new SyntaxError(`not supported: the operator ${operator}`);
 	if (operator === "*" && left.kind === "number" && right.kind !== "number") return operation("*", right, left);
 	if (right.kind === "number") {
 		const bits = Math.log2(right.value);

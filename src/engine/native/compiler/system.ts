@@ -1,6 +1,6 @@
-// The boundary between machine code and the system: entry points for the calling conventions of Linux (System V) and Windows, the check whether the
-// processor can run the code, and atomic operations. Threads wait by Linux's futex(2), private to the process, or Windows' WaitOnAddress.
-import { SYSTEM_FUNCTIONS } from "../../kernel/kernel.ts";
+// Emits the parts of a kernel's x86-64 machine code that deal with the outside, for the compiler in module.ts: the entry points for the calling
+// conventions of Linux (System V) and Windows, the check whether the processor can run the code, and the atomic operations with which threads wait.
+import { SYSTEM_FUNCTIONS } from "../native-library.ts";
 import { Code } from "iced-x86";
 import { type Assembler, type Constant, Label, type Operand } from "./assembler.ts";
 import { r10, r11, r12, r13, r14, r15, r8, r9, rax, rbp, rbx, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
@@ -20,41 +20,41 @@ const WINDOWS_CALLEE_SAVED_VECTORS = [6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
 /** Including the address of the globals. */
 const WINDOWS_ARGUMENTS = [rcx, rdx, r8, r9];
 
-/** An entry point for System V's calling convention. The kernel's own convention passes arguments on the stack. */
-export function putEntry(x: Assembler, { name, parameters }: FunctionNode, called: Label): void {
+/** Emits an entry point with System V's calling convention. It calls `target`, which expects its arguments on the stack. */
+export function emitEntry(asm: Assembler, { name, parameters }: FunctionNode, target: Label): void {
 	if (parameters.length > SYSTEM_V_ARGUMENTS.length) throw new RangeError(`${name} has too many parameters to be exported`);
-	for (const register of CALLEE_SAVED) x.push(register);
+	for (const register of CALLEE_SAVED) asm.push(register);
 	// The kernel's functions expect a stack pointer aligned to the size of a vector, and preserve rbx.
-	x.mov(rbx, rsp);
-	x.arithmetic("sub", rsp, { value: SYSTEM_V_ARGUMENTS.length * WORD_BYTES });
-	x.arithmetic("and", rsp, { value: -x.vectors.bytes });
+	asm.mov(rbx, rsp);
+	asm.arithmetic("sub", rsp, { value: SYSTEM_V_ARGUMENTS.length * WORD_BYTES });
+	asm.arithmetic("and", rsp, { value: -asm.vectors.bytes });
 	SYSTEM_V_ARGUMENTS.forEach((register, i) => {
 		// The upper half of a 32-bit argument is undefined.
-		if (parameters[i]?.isShort === true) x.movShort(register, register);
-		x.store({ base: rsp, displacement: WORD_BYTES * i }, register);
+		if (parameters[i]?.is32Bit === true) asm.mov32(register, register);
+		asm.store({ base: rsp, displacement: WORD_BYTES * i }, register);
 	});
-	x.mov(GLOBALS_REGISTER, rdi);
-	x.call(called);
-	x.mov(rsp, rbx);
-	for (const register of CALLEE_SAVED.toReversed()) x.pop(register);
-	// The caller may use SSE.
-	x.put(Code.VEX_Vzeroupper);
-	x.put(Code.Retnq);
+	asm.mov(GLOBALS_REGISTER, rdi);
+	asm.call(target);
+	asm.mov(rsp, rbx);
+	for (const register of CALLEE_SAVED.toReversed()) asm.pop(register);
+	// Without this, the caller's SSE instructions would be slow.
+	asm.emit(Code.VEX_Vzeroupper);
+	asm.emit(Code.Retnq);
 }
 
-/** An entry point for Windows' calling convention, which calls the other one. */
-export function putWindowsEntry(x: Assembler, entry: Label): void {
-	const places = WINDOWS_CALLEE_SAVED_VECTORS.map((vector, i) => ({ vector, place: { base: rsp, displacement: i * x.vectors.bytes } }));
-	for (const register of WINDOWS_CALLEE_SAVED) x.push(register);
-	x.arithmetic("sub", rsp, { value: places.length * x.vectors.bytes });
-	for (const { vector, place } of places) x.storeVector(place, vector);
-	[rdi, ...SYSTEM_V_ARGUMENTS].forEach((register, i) => x.mov(register, WINDOWS_ARGUMENTS[i] ?? rax));
-	x.call(entry);
-	for (const { vector, place } of places) x.loadVector(vector, place);
-	x.put(Code.VEX_Vzeroupper);
-	x.arithmetic("add", rsp, { value: places.length * x.vectors.bytes });
-	for (const register of WINDOWS_CALLEE_SAVED.toReversed()) x.pop(register);
-	x.put(Code.Retnq);
+/** Emits an entry point with Windows' calling convention, which calls the System V entry point. */
+export function emitWindowsEntry(asm: Assembler, entry: Label): void {
+	const saved = WINDOWS_CALLEE_SAVED_VECTORS.map((vector, i) => ({ vector, address: { base: rsp, displacement: i * asm.vectors.bytes } }));
+	for (const register of WINDOWS_CALLEE_SAVED) asm.push(register);
+	asm.arithmetic("sub", rsp, { value: saved.length * asm.vectors.bytes });
+	for (const { vector, address } of saved) asm.storeVector(address, vector);
+	[rdi, ...SYSTEM_V_ARGUMENTS].forEach((register, i) => asm.mov(register, WINDOWS_ARGUMENTS[i] ?? rax));
+	asm.call(entry);
+	for (const { vector, address } of saved) asm.loadVector(vector, address);
+	asm.emit(Code.VEX_Vzeroupper);
+	asm.arithmetic("add", rsp, { value: saved.length * asm.vectors.bytes });
+	for (const register of WINDOWS_CALLEE_SAVED.toReversed()) asm.pop(register);
+	asm.emit(Code.Retnq);
 }
 
 const FEATURES_LEAF = 7;
@@ -64,43 +64,42 @@ const FMA_AND_XSAVE = (1 << 12) | (1 << 27);
 const IFMA = 1 << 21;
 
 /**
- * A function without arguments that returns 1 if the processor has the instructions that the code uses and the operating system saves their
+ * Emits a function without arguments that returns 1 if the processor has the instructions that the code uses and the operating system saves their
  * registers, otherwise 0. It runs on any x86-64 processor. (Intel's manual, volume 1, sections 14.3, 14.7 and 15.2.)
  */
-export function putProcessorCheck(x: Assembler, usesIfma: boolean): void {
-	const no = new Label();
-	const { features, state } = x.vectors;
-	/** Executes cpuid for that leaf, and subleaf 0. */
-	const ask = (leaf: number): void => {
-		x.mov(rax, { value: leaf });
-		x.mov(rcx, { value: 0 });
-		x.put(Code.Cpuid);
+export function emitProcessorCheck(asm: Assembler, usesIfma: boolean): void {
+	const unsupported = new Label();
+	const { features, state } = asm.vectors;
+	const cpuid = (leaf: number): void => {
+		asm.mov(rax, { value: leaf });
+		asm.mov(rcx, { value: 0 });
+		asm.emit(Code.Cpuid);
 	};
-	const demand = (register: number, bits: number): void => {
-		x.movShort(register, register);
-		x.arithmetic("and", register, { value: bits });
-		x.arithmetic("cmp", register, { value: bits });
-		x.jumpIf("!=", no);
+	const requireBits = (register: number, bits: number): void => {
+		asm.mov32(register, register);
+		asm.arithmetic("and", register, { value: bits });
+		asm.arithmetic("cmp", register, { value: bits });
+		asm.jumpIf("!=", unsupported);
 	};
-	x.push(rbx);
-	ask(0);
-	x.arithmetic("cmp", rax, { value: FEATURES_LEAF });
-	x.jumpIf("<", no);
-	ask(1);
-	demand(rcx, FMA_AND_XSAVE);
-	ask(FEATURES_LEAF);
-	demand(rbx, usesIfma ? features | IFMA : features);
-	x.mov(rcx, { value: 0 });
-	x.put(Code.Xgetbv);
-	demand(rax, state);
-	const end = (result: number): void => {
-		x.mov(rax, { value: result });
-		x.pop(rbx);
-		x.put(Code.Retnq);
+	asm.push(rbx);
+	cpuid(0);
+	asm.arithmetic("cmp", rax, { value: FEATURES_LEAF });
+	asm.jumpIf("<", unsupported);
+	cpuid(1);
+	requireBits(rcx, FMA_AND_XSAVE);
+	cpuid(FEATURES_LEAF);
+	requireBits(rbx, usesIfma ? features | IFMA : features);
+	asm.mov(rcx, { value: 0 });
+	asm.emit(Code.Xgetbv);
+	requireBits(rax, state);
+	const emitReturn = (result: number): void => {
+		asm.mov(rax, { value: result });
+		asm.pop(rbx);
+		asm.emit(Code.Retnq);
 	};
-	end(1);
-	x.bind(no);
-	end(0);
+	emitReturn(1);
+	asm.bind(unsupported);
+	emitReturn(0);
 }
 
 /** Makes the next instruction atomic. */
@@ -109,47 +108,50 @@ const SYSTEM_CALL_FUTEX = 202;
 const WAIT_PRIVATE = 128;
 const WAKE_PRIVATE = 129;
 const VALUE_BYTES = 4;
-const ALL = 0x7fff_ffff;
+const ALL_THREADS = 0x7fff_ffff;
 /** The 32 bytes of shadow space for a function of Windows, and 8 that keep the stack pointer aligned to 16. */
-const WINDOWS_ROOM = 40;
+const WINDOWS_STACK_BYTES = 40;
 
-/** An atomic operation at the address in rax: "add" returns the old value, "wait" sleeps while the word equals the value, "notify" wakes all. */
-export function putAtomic(x: Assembler, name: string, value: Operand | Constant): void {
+/**
+ * Emits an atomic operation on the address in rax. "add" adds the value and leaves the old one in rax. "wait" sleeps if the 32-bit word equals the
+ * value, and "notify" wakes all threads that wait. These two use futex(2) on Linux, and WaitOnAddress and WakeByAddressAll on Windows.
+ */
+export function emitAtomic(asm: Assembler, name: string, value: Operand | Constant): void {
 	const memory = { base: rcx, displacement: 0 };
-	x.mov(rcx, rax);
-	x.mov(rax, value);
+	asm.mov(rcx, rax);
+	asm.mov(rax, value);
 	if (name === "atomic.add") {
-		x.data([LOCK_PREFIX]);
-		return x.put(Code.Xadd_rm64_r64, [memory, rax]);
+		asm.data([LOCK_PREFIX]);
+		return asm.emit(Code.Xadd_rm64_r64, [memory, rax]);
 	}
 	if (name !== "atomic.wait" && name !== "atomic.notify") throw new SyntaxError(`no function ${name}`);
 	const isWait = name === "atomic.wait";
 	const linux = new Label();
 	const end = new Label();
 	const saved = [rsi, rdi, r8, r9, r10, r11];
-	for (const register of saved) x.push(register);
-	// Linux has no such functions: the global is 0.
-	const place = isWait ? SYSTEM_FUNCTIONS.WaitOnAddress : SYSTEM_FUNCTIONS.WakeByAddressAll;
-	x.mov(r10, { base: GLOBALS_REGISTER, displacement: place * WORD_BYTES });
-	x.arithmetic("cmp", r10, { value: 0 });
-	x.jumpIf("==", linux);
+	for (const register of saved) asm.push(register);
+	// The same code runs on both systems. The host stores the address of the Windows function in a global, which is 0 on Linux.
+	const globalIndex = isWait ? SYSTEM_FUNCTIONS.WaitOnAddress : SYSTEM_FUNCTIONS.WakeByAddressAll;
+	asm.mov(r10, { base: GLOBALS_REGISTER, displacement: globalIndex * WORD_BYTES });
+	asm.arithmetic("cmp", r10, { value: 0 });
+	asm.jumpIf("==", linux);
 	// WaitOnAddress(address, pointer to the compared value, its size, timeout): the value is on the stack. WakeByAddressAll() reads only the address.
-	x.push(rax);
-	x.mov(rdx, rsp);
-	x.mov(r8, { value: VALUE_BYTES });
-	x.mov(r9, { value: -1 });
-	x.arithmetic("sub", rsp, { value: WINDOWS_ROOM });
-	x.put(Code.Call_rm64, [r10]);
-	x.arithmetic("add", rsp, { value: WINDOWS_ROOM + WORD_BYTES });
-	x.jump(end);
-	x.bind(linux);
+	asm.push(rax);
+	asm.mov(rdx, rsp);
+	asm.mov(r8, { value: VALUE_BYTES });
+	asm.mov(r9, { value: -1 });
+	asm.arithmetic("sub", rsp, { value: WINDOWS_STACK_BYTES });
+	asm.emit(Code.Call_rm64, [r10]);
+	asm.arithmetic("add", rsp, { value: WINDOWS_STACK_BYTES + WORD_BYTES });
+	asm.jump(end);
+	asm.bind(linux);
 	// futex(address, operation, value or number of threads, timeout)
-	x.mov(rdi, rcx);
-	x.mov(rsi, { value: isWait ? WAIT_PRIVATE : WAKE_PRIVATE });
-	x.mov(rdx, isWait ? rax : { value: ALL });
-	x.mov(r10, { value: 0 });
-	x.mov(rax, { value: SYSTEM_CALL_FUTEX });
-	x.put(Code.Syscall);
-	x.bind(end);
-	for (const register of saved.toReversed()) x.pop(register);
+	asm.mov(rdi, rcx);
+	asm.mov(rsi, { value: isWait ? WAIT_PRIVATE : WAKE_PRIVATE });
+	asm.mov(rdx, isWait ? rax : { value: ALL_THREADS });
+	asm.mov(r10, { value: 0 });
+	asm.mov(rax, { value: SYSTEM_CALL_FUTEX });
+	asm.emit(Code.Syscall);
+	asm.bind(end);
+	for (const register of saved.toReversed()) asm.pop(register);
 }

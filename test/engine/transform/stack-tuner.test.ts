@@ -1,12 +1,12 @@
 // Each call is made exactly once, whatever the stack address, and its errors are passed on.
 import { expect, test } from "vitest";
-import { StackPlace } from "../../../src/engine/transform/stack-place.ts";
+import { StackTuner } from "../../../src/engine/transform/stack-tuner.ts";
 
-test("each call is made once and in order, until the addresses are tried for the second time", () => {
-	const place = new StackPlace();
+test("each call is made once and in order, during and between the trials of stack depths", () => {
+	const tuner = new StackTuner();
 	const made: number[] = [];
 	for (let i = 0; i < 80; i++) {
-		place.run(1, () => {
+		tuner.run(1, () => {
 			made.push(i);
 			// Calls of at least a millisecond are compared.
 			for (const start = performance.now(); performance.now() - start < 1;);
@@ -14,7 +14,7 @@ test("each call is made once and in order, until the addresses are tried for the
 	}
 	expect(made).toEqual(Array.from({ length: 80 }, (_, i) => i));
 	expect(() =>
-		place.run(1, () => {
+		tuner.run(1, () => {
 			throw new RangeError("thrown inside");
 		}),
 	).toThrow("thrown inside");
