@@ -1,16 +1,17 @@
-// The command bench: measures how fast this machine computes. Prints a table or JSON on stdout, and stores nothing.
+// The command bench: measures how fast this machine squares large numbers, which is nearly all the work of a test, and how fast it tries factors.
+// Prints a table or JSON on stdout, and stores nothing.
 import { availableParallelism, cpus } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import type { BenchRow, KernelReport } from "../engine/engine.ts";
 import { LARGEST_TRANSFORM_EXPONENT, SMALLEST_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../engine/measure.ts";
-import { defineCommand } from "./command.ts";
+import { defineCommand, switchOption } from "./command.ts";
 import { CommandError } from "./endings.ts";
-import { duration } from "./terminal/duration.ts";
+import { duration, plural } from "./terminal/format.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {
-	exponents: { help: "exponents to measure, separated by commas", fallback: BENCH_EXPONENTS.join(","), read: readExponents },
+	exponents: { help: "exponents to measure, separated by commas", fallback: BENCH_EXPONENTS.join(","), read: parseExponents },
 	threads: { ...SHARED_OPTIONS.threads, help: "threads for each squaring" },
 	kernel: SHARED_OPTIONS.kernel,
 });
@@ -20,39 +21,38 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	describe: "Measure how long this machine takes for squarings and tests of several sizes",
 	builder: (yargs) =>
 		yargs
-			.option("json", { type: "boolean", default: false, describe: "print a JSON array instead of a table" })
+			.option("json", switchOption("print a JSON array instead of a table"))
 			.example("$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"),
 	handler: async ({ exponents, threads, kernel }, { json }) => {
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;
-		process.stderr.write(`${processor}, Node ${process.versions.node}, ${threads} ${threads === 1 ? "thread" : "threads"}\n`);
+		process.stderr.write(`${processor}, Node ${process.versions.node}, ${plural(threads, "thread")}\n`);
 		const rows: BenchRow[] = [];
-		const show = (row: BenchRow): void => {
+		const onRow = (row: BenchRow): void => {
 			rows.push(row);
 			if (json) return;
 			const { exponent, length, msPerIteration } = row;
-			const words = length % 1024 === 0 ? `${length / 1024}K` : String(length);
-			const [test, factoring] = [shortTime(testSeconds(row)), shortTime(row.factoringSeconds)];
-			process.stdout.write(tableLine(String(exponent), words, row.kernel, msPerIteration.toPrecision(3), test, factoring));
+			const transform = length % 1024 === 0 ? `${length / 1024}K` : String(length);
+			const times = [testSeconds(row), row.factoringSeconds].map(shortTime);
+			process.stdout.write(tableLine(String(exponent), transform, row.kernel, msPerIteration.toPrecision(3), ...times));
 		};
-		const begin = ({ kernels, refused }: KernelReport): void => {
+		const onKernels = ({ kernels, refused }: KernelReport): void => {
 			process.stderr.write([`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"));
 			if (!json) process.stdout.write(tableLine("exponent", "words", "kernel", "ms", "complete test", "factors from 2^65 to 2^66"));
 		};
-		await bench({ exponents, threads, kernel }, show, begin).catch((error: unknown) => {
-			throw new CommandError(`bench: ${error instanceof Error ? error.message : String(error)}`);
+		await bench({ exponents, threads, kernel }, onRow, onKernels).catch((error: Error) => {
+			throw new CommandError(`bench: ${error.message}`);
 		});
-		const all = rows.map((row) => ({ ...row, days: testSeconds(row) / 86_400, processor, runtime, flags: BENCH_FLAGS }));
-		if (json) process.stdout.write(`${JSON.stringify(all, null, "\t")}\n`);
+		const results = rows.map((row) => ({ ...row, days: testSeconds(row) / 86_400, processor, runtime, flags: BENCH_FLAGS }));
+		if (json) process.stdout.write(`${JSON.stringify(results, null, "\t")}\n`);
 	},
 });
 
-function readExponents(text: string): number[] {
+function parseExponents(text: string): number[] {
 	const exponents = text.split(",").map(Number);
-	const isWrong = exponents.some(
-		(exponent) => !Number.isInteger(exponent) || exponent < SMALLEST_TRANSFORM_EXPONENT || exponent > LARGEST_TRANSFORM_EXPONENT,
-	);
-	if (isWrong) throw new Error(`must be whole numbers from ${SMALLEST_TRANSFORM_EXPONENT} to ${LARGEST_TRANSFORM_EXPONENT}`);
+	const isValid = (p: number): boolean => Number.isInteger(p) && p >= SMALLEST_TRANSFORM_EXPONENT && p <= LARGEST_TRANSFORM_EXPONENT;
+	if (!exponents.every(isValid))
+		throw new Error(`must be whole numbers from ${SMALLEST_TRANSFORM_EXPONENT} to ${LARGEST_TRANSFORM_EXPONENT}`);
 	return exponents;
 }
 

@@ -1,4 +1,5 @@
-// The command cluster: runs several nodes as child processes, each with the address of one or two others, and a dashboard for all of them.
+// The command cluster: runs several nodes as child processes, with a dashboard in the browser and a live view on the terminal. The nodes run either
+// gimps-node itself or a program of the user's. This file only connects the parts; lab/cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
 import { checkCluster, CLUSTER_NODES_MAX, CLUSTER_OPTIONS, type ClusterConfig, clusterPort, SHARED_OPTIONS } from "../config/options.ts";
 import { gatherOptions, UsageError } from "../config/reading.ts";
@@ -13,16 +14,16 @@ import { nodeOfProgram, Programs } from "../lab/programs/programs.ts";
 import { dealPorts } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
-import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, giveFirstPort, nodeCommand } from "./command.ts";
+import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
 import { ignoreOutputErrors, onEndSignal } from "./endings.ts";
-import { prettyLines } from "./terminal/event-log.ts";
+import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
-import { canDraw, createPaint, isInForeground, lookOf } from "./terminal/look.ts";
+import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
 
-/** The range for the HTTP ports of the nodes. It lies below the ports that the system uses for outgoing connections, which could take one of them. */
+/** The range for the HTTP ports of the nodes. It lies below the system's ephemeral ports, so that no outgoing connection can take one of them. */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
 /** Enough for the longest line of a student's node (64 KiB), quoted as JSON in a message to the class. */
-const STUDENT_LINE_BYTES = 262_144;
+const MAX_STUDENT_LINE_BYTES = 262_144;
 
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	command: "cluster",
@@ -32,50 +33,51 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 			.example("$0 cluster", "four nodes on the ports 5001 to 5004")
 			.example("$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message")
 			.example(`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language")
-			.example(
-				"$0 cluster --nodes 12 --searchers 4 --links 3",
-				"twelve nodes with three links each, four of which search, as with npm start",
-			),
-	handler: async (given, argv) => {
-		const { nodes, searchers } = given;
-		const config = searchers === null ? given : { ...given, listeners: Math.max(0, nodes - searchers) };
+			.example("$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with three links each, four of which search"),
+	handler: async (parsed, argv) => {
+		const { nodes, searchers } = parsed;
+		const config = searchers === null ? parsed : { ...parsed, listeners: Math.max(0, nodes - searchers) };
 		checkCluster(config);
 		if (config.visitors !== null && nodeCommand(argv).length > 0)
 			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
-		const shared = new Map<string, string>();
-		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) if (name in SHARED_OPTIONS) shared.set(name, text);
-		// The options in that file are among the others.
-		shared.delete("config");
+		// The nodes get their options as text, and parse them again.
+		const nodeOptions = new Map<string, string>();
+		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env))
+			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
+		// The options from the config file are already included.
+		nodeOptions.delete("config");
 		// With --workers all, the nodes share the cores of this machine.
-		if (shared.get("workers") === "all") shared.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
-		await runCluster(config, shared, nodeCommand(argv));
+		if (nodeOptions.get("workers") === "all") nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
+		await runCluster(config, nodeOptions, nodeCommand(argv));
 	},
 });
 
 /**
- * Runs a cluster until it ends. shared: the options that are passed on to each node. command: starts a node of another program; empty if all nodes run
- * this one. openClass: turns the cluster into a class.
+ * Starts a cluster, which runs until a signal stops it or its search is done. nodeOptions: passed on to each node. command: starts a node of another
+ * program; empty if all nodes run gimps-node. openClass: lets students add their nodes (see class.ts).
  */
 export async function runCluster(
 	config: ClusterConfig,
-	shared: ReadonlyMap<string, string>,
+	nodeOptions: ReadonlyMap<string, string>,
 	command: readonly string[],
 	openClass?: (cluster: Cluster, programs: Programs) => Promise<Classroom>,
 ): Promise<void> {
-	// The functions below are called once the cluster runs. By then the constants exist that they use and that are defined after them.
-	// Only a program left over from an earlier run may connect sooner.
+	// The callbacks below use constants that are defined after them, which is safe because they are called only once the cluster runs. The exception is
+	// warn(): a program left over from an earlier run may connect before `output` exists.
 	let warn = (text: string): void => void process.stderr.write(`${text}\n`);
+	// Other programs are connected through a relay, which lets the dashboard see their messages.
 	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
-	const start = (member: Member, events: NodeEvents): NodeProcess => {
-		if (programs === null) return startOwnNode(member, config, shared, events);
+	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
+		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
 		const { port: id, peers, isOurs } = member;
 		programs.introduce(id);
-		const program = classroom?.start(id, peers, events) ?? programs.start(isOurs ? ownCommand(shared) : command, id, peers, events);
+		const program =
+			classroom?.start(id, peers, events) ?? programs.start(isOurs ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
 		return nodeOfProgram(member, program, programs.relay);
 	};
 	const cluster = new Cluster(config, {
 		httpPorts: await freeHttpPorts(config),
-		start,
+		start: startNode,
 		added: (node) => http.nodes.add(node),
 		allDone: () => void stop(),
 	});
@@ -88,7 +90,7 @@ export async function runCluster(
 		cluster,
 		http,
 		staleAfterSeconds: config["stale-after"],
-		left: () => void stop(),
+		onQuit: () => void stop(),
 	});
 	warn = (text) => output.say(text, "warn");
 
@@ -108,7 +110,7 @@ export async function runCluster(
 	};
 	process.on("exit", () => cluster.killAll());
 	onEndSignal(() => void stop());
-	// In `gimps-node cluster 2>&1 | head` the nodes keep running after head has ended, and so do their log files.
+	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
 	ignoreOutputErrors();
 	await cluster.run(output).catch(async (error: unknown) => {
 		await close();
@@ -117,11 +119,11 @@ export async function runCluster(
 	classroom?.begin(() => http.history.all.finds);
 }
 
-/** Returns the command that starts a node of this program among other programs. It does not sign messages, because the cluster translates the node numbers in them. */
-export function ownCommand(shared: ReadonlyMap<string, string>): string[] {
+/** Returns the command that runs gimps-node among other programs. With --search alone it signs nothing, since the cluster rewrites the ids in its messages. */
+export function builtInNodeCommand(nodeOptions: ReadonlyMap<string, string>): string[] {
 	const options = new Map([
 		["log-level", "error"],
-		...shared,
+		...nodeOptions,
 		["port", "{port}"],
 		["peers", "{peers}"],
 		["search", "alone"],
@@ -130,27 +132,27 @@ export function ownCommand(shared: ReadonlyMap<string, string>): string[] {
 	return [process.execPath, process.argv[1]!, "run", ...[...options].map(([name, text]) => `--${name}=${text}`)];
 }
 
-async function openPrograms(config: ClusterConfig, warn: (words: string) => void): Promise<Programs> {
+async function openPrograms(config: ClusterConfig, warn: (text: string) => void): Promise<Programs> {
 	const { "base-port": basePort, nodes } = config;
 	const programs = new Programs({ basePort, folder: config["data-dir"], warn });
 	const ports = Array.from({ length: nodes }, (_, index) => clusterPort(config, index));
-	await programs.open(ports).catch(explainBusyPort(giveFirstPort(basePort)));
+	await programs.open(ports).catch(explainBusyPort(suggestBasePort(basePort)));
 	return programs;
 }
 
 /** Opens the live view if stdout is a terminal that can show it. Otherwise the nodes' logs go to stdout, and messages of the cluster to stderr. */
-async function openOutput(config: ClusterConfig, shown: Omit<LiveViewOptions, "paint">): Promise<ClusterOutput> {
-	const look = lookOf(config["log-format"], { isTerminal: process.stdout.isTTY });
-	const paint = createPaint(look === "coloured");
-	if (look !== "json" && canDraw({ isTerminal: process.stdout.isTTY }) && isInForeground()) {
+async function openOutput(config: ClusterConfig, view: Omit<LiveViewOptions, "paint">): Promise<ClusterOutput> {
+	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
+	const paint = createPaint(style === "coloured");
+	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("./terminal/live-view.ts");
-		return openLiveView({ ...shown, paint });
+		return openLiveView({ ...view, paint });
 	}
-	const show = look === "json" ? (line: string): string => line : prettyLines(paint);
-	process.stderr.write(`dashboard: ${shown.dashboard}\n`);
+	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
+	process.stderr.write(`dashboard: ${view.dashboard}\n`);
 	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors)}\n`);
 	return {
-		logged: (line) => void process.stdout.write(`${show(line)}\n`),
+		logged: (line) => void process.stdout.write(`${format(line)}\n`),
 		say: (line) => void process.stderr.write(`${line}\n`),
 		ending: () => {},
 		close: () => {},
@@ -163,38 +165,31 @@ function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Runnin
 	return startClusterHttp(options).catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`));
 }
 
-/** Opens the page on which browsers become nodes. Their connections are forwarded to the nodes of the cluster. */
-async function openVisitors(
-	{ visitors: port, from, to, "prime-ttl": ttl, "double-check": double_check }: ClusterConfig,
-	cluster: Cluster,
-	nodes: WatchedNodes,
-	classroom: Classroom | undefined,
-) {
+/** With --visitors, serves the page on which browsers become nodes. Their connections are forwarded to the nodes of the cluster. */
+async function openVisitors(config: ClusterConfig, cluster: Cluster, nodes: WatchedNodes, classroom: Classroom | undefined) {
+	const { visitors: port, from, to } = config;
 	if (port === null) return undefined;
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
-	const attend = classroom && acceptWebSockets({ lineLimitBytes: STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.enter(stream) });
+	const attend = classroom && acceptWebSockets({ lineLimitBytes: MAX_STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.enter(stream) });
 	const running = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
 	};
 	return startVisitors({
 		port,
-		network: () => ({ nodes: running(), from, to, ttl, double_check }),
+		network: () => ({ nodes: running(), from, to, ttl: config["prime-ttl"], double_check: config["double-check"] }),
 		attend,
-		connect: (id, request, socket, head) => {
-			const { url } = nodes.list.find((node) => node.id === id)!;
-			forwardUpgrade(url, request, socket, head);
-		},
+		connect: (id, request, socket, head) => forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
 	}).catch(explainBusyPort("give visitors another one with --visitors"));
 }
 
-/** Returns the first of enough free ports on the loopback address for the nodes' HTTP servers. Other clusters do not get the same ports while this process runs. */
+/** Reserves consecutive free ports for the HTTP servers of the nodes, and returns the first. Other clusters do not get them while this process runs. */
 async function freeHttpPorts(config: ClusterConfig): Promise<number> {
 	const ports = dealPorts(CLUSTER_NODES_MAX + 1, HTTP_PORTS);
 	for (;;) {
 		const first = await ports.row();
-		// The ports on which the nodes are going to listen are still free, and must be skipped.
+		// The nodes' TCP ports are still free at this point, so a range that overlaps them has to be skipped.
 		if (first > clusterPort(config, CLUSTER_NODES_MAX - 1) || first + CLUSTER_NODES_MAX < config["base-port"]) return first;
 	}
 }

@@ -1,86 +1,72 @@
-// Defines commands for yargs from tables of options. yargs only splits the command line into texts; config/reading.ts parses the values.
+// What the files of all commands share: defineCommand(), which turns a table of options into a command for yargs, and common arguments and error texts.
+// yargs only splits the command line into strings; config/reading.ts parses them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
+import { type Config, environmentName, type Options, parseOption, readConfig, UsageError } from "../config/reading.ts";
+import { path } from "../config/values.ts";
 import { CommandError } from "./endings.ts";
-import { type Config, environmentName, type Options, readConfig, readOption, readPath, UsageError } from "../config/reading.ts";
 
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;
 	readonly options: Options;
 }
 
-interface Definition<Table extends Options, Given> extends Pick<CommandModule, "command" | "describe"> {
-	readonly builder: (yargs: Argv) => Argv<Given>;
-	/** config: the values of the options in the table; argv: everything that was typed. */
-	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Given>) => void | Promise<void>;
-}
-
-export const NO_OPTIONS = {};
-
-/** Defines a command whose options are those of the table and those that the builder adds. */
-export function defineCommand<Table extends Options, Given>(
-	options: Table,
-	{ builder, handler, ...shown }: Definition<Table, Given>,
-): Command {
-	// When a handler returns, yargs formats the whole help, which takes time and is not used. Throwing the function to run avoids that.
-	const parsed = (argv: ArgumentsCamelCase<Given>): never => {
-		const run: ParsedCommand = () => handler(readConfig(options, argv, process.env), argv);
-		throw run;
-	};
-	return { addTo: (yargs) => yargs.command({ ...shown, builder: (one) => withOptions(builder(one), options), handler: parsed }), options };
+interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
+	/** Adds examples, positional arguments, and options that exist only on the command line. */
+	readonly builder: (yargs: Argv) => Argv<Args>;
+	/** Runs the command. config: the parsed options of the table. argv: the command line as yargs has split it. */
+	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Args>) => void | Promise<void>;
 }
 
 export type ParsedCommand = () => void | Promise<void>;
 
-function withOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
-	const described = Object.entries(table).map(([name, option]): [string, YargsOption] => {
-		const fallback = option.fallback === undefined || option.fallback === "" ? "" : ` (default ${option.fallback})`;
-		const shown = { group: option.group, describe: `${option.help}${fallback}` };
-		// Both forms are valid: --exit-when-done, and --exit-when-done false.
-		if (option.isFlag === true) return [name, { type: "boolean", ...shown }];
-		const { alone } = option;
-		if (alone === undefined) return [name, { type: "string", requiresArg: true, ...shown }];
-		return [name, { type: "string", coerce: (text: unknown) => (text === "" ? alone : text), ...shown }];
-	});
-	yargs.options(Object.fromEntries(described));
+export const NO_OPTIONS = {};
+
+export function defineCommand<Table extends Options, Args>(options: Table, definition: Definition<Table, Args>): Command {
+	const { builder, handler, ...help } = definition;
+	// Whenever a handler returns, yargs formats the whole help text, which slows every start. So this handler throws a function, which main.ts catches and runs.
+	const throwCommand = (argv: ArgumentsCamelCase<Args>): never => {
+		throw (() => handler(readConfig(options, argv, process.env), argv)) satisfies ParsedCommand;
+	};
+	const build = (yargs: Argv): Argv<Args> => addOptions(builder(yargs), options);
+	return { addTo: (yargs) => yargs.command({ ...help, builder: build, handler: throwCommand }), options };
+}
+
+function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
+	for (const [name, option] of Object.entries(table)) yargs.option(name, toYargsOption(option));
 	const [first] = Object.keys(table);
-	if (first === undefined) return yargs;
-	const example = environmentName(first);
-	return yargs.epilogue(`Each option can also be given in the environment, as in ${example}.`);
+	return first === undefined ? yargs : yargs.epilogue(`Each option can also be set in the environment, as in ${environmentName(first)}.`);
 }
 
-/** Adds the argument and the option of the commands that compute something for one exponent. */
-export function withExponent<T>(yargs: Argv<T>) {
-	return withJson(yargs).positional("exponent", { type: "string", demandOption: true, describe: "a prime number of at least 3" });
+function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {
+	const common = { group, describe: fallback ? `${help} (default ${fallback})` : help };
+	if (isFlag) return { ...common, type: "boolean" };
+	if (bareValue === undefined) return { ...common, type: "string", requiresArg: true };
+	return { ...common, type: "string", coerce: (text: unknown) => (text === "" ? bareValue : text) };
 }
 
-/** Adds the option --json of the commands that have one result. */
-export function withJson<T>(yargs: Argv<T>) {
-	return yargs.option("json", { type: "boolean", default: false, describe: "print only the result, as one JSON line, without progress" });
+/** A boolean option for a command's builder. */
+export function switchOption(describe: string) {
+	return { type: "boolean", default: false, describe } as const;
 }
 
-/** Adds the argument of the commands that read or write one file. */
+/** Adds the argument of a command that reads or writes one file. */
 export function withFile<T>(yargs: Argv<T>, describe: string) {
-	return yargs.positional("file", { type: "string", coerce: readFileArgument, demandOption: true, describe });
+	return yargs.positional("file", { type: "string", coerce: parseFileArgument, demandOption: true, describe });
 }
 
-/** Parses a file name that is an argument of the command, not the value of an option. */
-export function readFileArgument(text: string): string {
-	return readOption(readPath, { source: "file", text });
+export function parseFileArgument(text: string): string {
+	return parseOption(path, { source: "file", text });
 }
 
-/** The quotes are for PowerShell, which takes {port} for a block of code. */
+/** How a user might start a node of their own. The quotes are for PowerShell, which would treat {port} as a block of code. */
 export const EXAMPLE_COMMAND = 'python3 node.py "{port}" "{peers}"';
+/** PowerShell drops a bare -- when it calls the script that npm installs for gimps-node. */
+export const NODE_COMMAND_HINT = `give the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell write "--" in quotes)`;
 
-/**
- * The remedy if no command for a node is given, or if it is given without the --. PowerShell drops a bare -- when it calls the script that npm makes for
- * gimps-node.
- */
-export const HOW_TO_START = `give the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell write "--" in quotes)`;
-
-/** Returns the words after --, which are the command line of a user's own node. */
+/** Returns the arguments after --, which are the command line of the user's own node. */
 export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly string[] {
 	const command = Array.isArray(argv["--"]) ? argv["--"].map(String) : [];
-	// What PowerShell makes of a single {port} without quotes.
+	// PowerShell turns an unquoted {port} into this option.
 	if (command.includes("-encodedCommand"))
 		throw new UsageError(`PowerShell has replaced the braces: write them in quotes, as in -- ${EXAMPLE_COMMAND}`);
 	return command;
@@ -95,15 +81,14 @@ export function isNpmStart(): boolean {
 	return process.env["npm_lifecycle_event"] === "start" && process.env["npm_package_name"] === "gimps-node";
 }
 
-/** Handles the error of a server that cannot listen: if its port is in use, the user is told so, with this remedy. */
+/** Returns a handler for catch() that turns the error of a port in use into a message with this remedy, and rethrows other errors. */
 export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException & { readonly port?: number }) => never {
 	return (error) => {
-		if (error.code !== "EADDRINUSE") throw error;
-		throw new CommandError(`port ${error.port} is in use: ${remedy}`);
+		throw error.code === "EADDRINUSE" ? new CommandError(`port ${error.port} is in use: ${remedy}`) : error;
 	};
 }
 
-/** The remedy if a port of a cluster's nodes is in use. */
-export function giveFirstPort(busy: number): string {
-	return `give another first port with ${asTyped(`--base-port ${busy < 60_000 ? busy + 1_000 : busy - 1_000}`)}`;
+/** The remedy if the port of one of a cluster's nodes is in use. */
+export function suggestBasePort(busyPort: number): string {
+	return `give another first port with ${asTyped(`--base-port ${busyPort < 60_000 ? busyPort + 1_000 : busyPort - 1_000}`)}`;
 }

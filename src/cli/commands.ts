@@ -1,4 +1,4 @@
-// All commands by name. Only the module of the command that is run is loaded, because loading all of them would take longer than a small test.
+// All commands by name. Only the module of the command that is run is loaded, because loading all of them would take longer than testing a small exponent.
 import type { Command } from "./command.ts";
 
 /** In the order in which the help lists them. */

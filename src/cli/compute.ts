@@ -1,63 +1,60 @@
-// The commands test, factor, certify and verify: a primality test of one exponent, a search for a factor, the squarings of a certificate for GIMPS, and
-// the check of a proof. Each prints its result as a GIMPS JSON line on stdout, and progress on stderr. test, factor and certify save their state when
-// they are interrupted, and continue from there when the same command is run again.
+// The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for a factor), verify (check the proof that a PRP test
+// was done correctly), and certify (do the squarings that GIMPS's server needs to verify such a proof). Each prints its result as a GIMPS JSON line on
+// stdout, and progress on stderr. All but verify save their state when they are interrupted, and resume when the same command is run again.
 import { statSync } from "node:fs";
 import { join } from "node:path";
+import type { Argv } from "yargs";
 import { SHARED_OPTIONS } from "../config/options.ts";
-import { type Config, integer, optionGroup, readPath, UsageError } from "../config/reading.ts";
-import type {
-	Engine,
-	FactorProgress,
-	FactorResult,
-	FactorSearch,
-	ProofVerdict,
-	TestKind,
-	TestResult,
-	WorkOptions,
-} from "../engine/engine.ts";
+import { type Config, optionGroup, UsageError } from "../config/reading.ts";
+import { integer, path } from "../config/values.ts";
+import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofVerdict, TestResult, WorkOptions } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
-import { gimpsCertificate, gimpsFactorResult, gimpsProofVerdict, gimpsResult, type GimpsResult } from "../gimps/result.ts";
-import { duration } from "./terminal/duration.ts";
-import { defineCommand, withExponent, withFile, withJson } from "./command.ts";
+import { gimpsCertificate, gimpsFactorResult, gimpsProofVerdict, gimpsResult, type GimpsResult, wholeBits } from "../gimps/result.ts";
+import { duration } from "./terminal/format.ts";
+import { defineCommand, switchOption, withFile } from "./command.ts";
 import { progressLine } from "./progress.ts";
-import { withEngine } from "./with-engine.ts";
+import { type TaskOptions, withEngine } from "./with-engine.ts";
 import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 
-/**
- * Runs a task on a compute engine. Prints its progress and a sentence about the result on stderr, unless `json` is true, and the result on stdout.
- * subject: what the work is about, such as "M11213". Resolves with undefined if the user interrupted it.
- */
+const JSON_OPTION = switchOption("print only the result, as one JSON line, without progress");
+
+/** Runs a task and prints its result; with `json`, nothing else. subject: what it is about, such as "M11213". Returns undefined if it is interrupted. */
 async function runTask<Result>(
-	{ json, subject, ...settings }: Parameters<typeof withEngine>[0] & { readonly json: boolean; readonly subject: string },
-	ask: (engine: Engine, options: WorkOptions<FactorProgress>) => Promise<Result>,
+	{ json, subject, ...settings }: TaskOptions & { readonly json: boolean; readonly subject: string },
+	task: (engine: Engine, options: WorkOptions<FactorProgress>) => Promise<Result>,
 	report: (result: Result) => readonly [sentence: string, line: GimpsResult],
 ): Promise<Result | undefined> {
 	const progress = json ? undefined : progressLine({ stream: process.stderr });
-	const result = await withEngine({ ...settings, onLog: (line) => progress?.say(line) }, (engine, signal) =>
-		ask(engine, { signal, onProgress: (step) => progress?.show(step) }),
+	const result = await withEngine({ ...settings, onLog: (line) => progress?.log(line) }, (engine, signal) =>
+		task(engine, { signal, onProgress: progress?.show }),
 	);
-	progress?.clear();
 	if (result === undefined) {
-		const next = settings.onlyReads === true ? "" : "; the same command continues from the last save, if there is one";
-		progress?.say(`${subject}: interrupted${next}`);
+		const next = settings.isReadOnly ? "" : "; the same command continues from the last save, if there is one";
+		progress?.log(`${subject}: interrupted${next}`);
 		return undefined;
 	}
 	const [sentence, line] = report(result);
-	progress?.say(sentence);
+	progress?.log(sentence);
 	process.stdout.write(`${JSON.stringify(line)}\n`);
 	return result;
 }
 
+function withExponent(yargs: Argv) {
+	return yargs
+		.option("json", JSON_OPTION)
+		.positional("exponent", { type: "string", demandOption: true, describe: "a prime of at least 3" });
+}
+
 const TEST_OPTIONS = {
 	...optionGroup("Test:", {
-		type: { help: "ll (Lucas-Lehmer) or prp (probable prime, base 3)", fallback: "ll", read: readKind },
+		type: { help: "ll (Lucas-Lehmer) or prp (probable prime, base 3)", fallback: "ll", read: parseKind },
 		iterations: { help: "stop after this many squarings and print the residue", read: integer(1, 1e15 - 1) },
 		kernel: SHARED_OPTIONS.kernel,
 		nice: SHARED_OPTIONS.nice,
 	}),
 	...PROOF_OPTIONS,
 	...optionGroup("Proof:", {
-		proof: { help: "file or folder for the proof; default: the folder proof in the data folder", read: readPath },
+		proof: { help: "file or folder for the proof; default: the folder proof in the data folder", read: path },
 	}),
 	threads: SHARED_OPTIONS.threads,
 	"data-dir": SHARED_OPTIONS["data-dir"],
@@ -72,22 +69,22 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 			.example("$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof")
 			.example("$0 test 57885161 --iterations 1000 --json", "a residue of an unfinished test, to compare with other programs"),
 	handler: async (config, argv) => {
-		const exponent = readTestable(argv.exponent);
+		const exponent = parseTestableExponent(argv.exponent);
 		const { type: kind, threads, nice, kernel, "data-dir": dataDir } = config;
-		/** Set if only a part of the test is to be done. */
+		/** The iteration at which to stop, if only part of the test is wanted. */
 		const interim = config.iterations ?? undefined;
-		const whole = kind === "LL" ? exponent - 2 : exponent;
-		if (interim !== undefined && interim > whole)
-			throw new UsageError(`--iterations: a test of M${exponent} has only ${whole}: give fewer`);
+		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
+		if (interim !== undefined && interim > totalIterations)
+			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: give fewer`);
 		const hasProof = kind === "PRP" && interim === undefined;
 		if (!hasProof && (config["proof-power"] ?? 0) > 0)
 			throw new UsageError("--proof-power: only a complete test with --type prp can have a proof");
-		const { proof, line } = hasProof ? await chooseProofOf(exponent, config) : {};
-		if (line !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${line}\n`);
-		const test = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
+		const { proof, description } = hasProof ? await chooseProofFor(exponent, config) : {};
+		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);
+		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, nice, kernel, dataDir },
-			(engine, options) => engine.test(exponent, { ...test, ...options }),
+			(engine, options) => engine.test(exponent, { ...request, ...options }),
 			(result) => [interim === undefined ? testSentence(result) : `M${exponent}: ${interim} iterations`, gimpsResult(result, { interim })],
 		);
 	},
@@ -96,12 +93,12 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 function testSentence(result: TestResult): string {
 	if ("factor" in result) return `M${result.exponent} is composite: it has the factor ${result.factor}`;
 	const proof = result.proof === undefined ? "" : `; proof of power ${result.proof.power} in ${result.proof.file}`;
-	const what = result.prime ? "prime, confirmed by a second run" : "composite";
-	return `M${result.exponent} is ${what}, after ${duration(result.seconds)}${proof}`;
+	const outcome = result.prime ? "prime, confirmed by a second run" : "composite";
+	return `M${result.exponent} is ${outcome}, after ${duration(result.seconds)}${proof}`;
 }
 
-/** Parses the exponent that the user gave. Throws UsageError if it is not a prime number of at least 3. */
-function readExponent(text: string): number {
+/** Throws UsageError if the text is not a prime number of at least 3. */
+function parseExponent(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be given in digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
 	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; the tests begin at the exponent 3");
@@ -109,43 +106,34 @@ function readExponent(text: string): number {
 	return exponent;
 }
 
-/** Parses an exponent for work that needs squarings modulo 2^exponent - 1, which have a limit. Trial factoring can use larger exponents. Throws UsageError. */
-function readTestable(text: string): number {
-	const exponent = readExponent(text);
+/** Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such squarings, and can go higher. */
+function parseTestableExponent(text: string): number {
+	const exponent = parseExponent(text);
 	if (exponent <= limits.LARGEST_TRANSFORM_EXPONENT) return exponent;
 	throw new UsageError(
 		`M${exponent} is too large for a test, P-1 or a certificate, which take exponents up to ${limits.LARGEST_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
 	);
 }
 
-function chooseProofOf(exponent: number, config: Config<typeof TEST_OPTIONS>): ReturnType<typeof chooseProof> {
+function chooseProofFor(exponent: number, config: Config<typeof TEST_OPTIONS>): ReturnType<typeof chooseProof> {
 	const { "proof-power": power, "proof-disk": diskGib, proof, "data-dir": dataDir } = config;
-	const place = proof ?? join(dataDir, "proof/");
-	const isFolder = /[/\\]$/.test(place) || statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
-	const file = (chosen: number): string => (isFolder ? join(place, `M${exponent}-${chosen}.proof`) : place);
+	const destination = proof ?? join(dataDir, "proof/");
+	const isFolder = /[/\\]$/.test(destination) || statSync(destination, { throwIfNoEntry: false })?.isDirectory() === true;
+	const file = (chosen: number): string => (isFolder ? join(destination, `M${exponent}-${chosen}.proof`) : destination);
 	return chooseProof({ exponent, power, diskGib, file, dataDir });
 }
 
-function readKind(text: string): TestKind {
-	const kind = (["LL", "PRP"] as const).find((one) => one === text.toUpperCase());
-	if (kind === undefined) throw new Error("must be ll or prp");
+function parseKind(text: string): "LL" | "PRP" {
+	const kind = text.toUpperCase();
+	if (kind !== "LL" && kind !== "PRP") throw new Error("must be ll or prp");
 	return kind;
 }
 
 const FACTOR_OPTIONS = {
 	...optionGroup("Factor:", {
-		bits: {
-			help: "look for factors below 2^BITS; default: as far as it takes less time than it saves on average",
-			read: integer(1, limits.LARGEST_FACTOR_BITS),
-		},
-		b1: {
-			help: "use the P-1 method, which finds a factor 2kp + 1 if all prime powers that divide k are at most B1",
-			read: integer(0, limits.LARGEST_B1),
-		},
-		b2: {
-			help: "with --b1: run the second stage of P-1 as well, in which one prime factor of k may be as large as B2",
-			read: integer(0, limits.LARGEST_B2),
-		},
+		bits: { help: "look for factors below 2^BITS; default: as far as it pays off", read: integer(1, limits.LARGEST_FACTOR_BITS) },
+		b1: { help: "use P-1, which finds a factor 2kp + 1 if all prime powers in k are at most B1", read: integer(0, limits.LARGEST_B1) },
+		b2: { help: "with --b1: also run stage 2, which allows one prime factor of k up to B2", read: integer(0, limits.LARGEST_B2) },
 		memory: SHARED_OPTIONS.memory,
 		threads: { ...SHARED_OPTIONS.threads, help: "threads that P-1 uses" },
 		nice: SHARED_OPTIONS.nice,
@@ -159,11 +147,11 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	builder: (yargs) =>
 		withExponent(yargs)
 			.example("$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one")
-			.example("$0 factor 1000003", "search as long as that is worth it, since a factor makes the test unnecessary")
+			.example("$0 factor 1000003", "search as long as it pays off: a factor makes the test unnecessary")
 			.example("$0 factor 1000003 --b1 20000 --b2 500000", "both stages of P-1; Ctrl-C saves them, and the same command continues them"),
 	handler: async (config, argv) => {
-		const exponent = config.b1 === null ? readExponent(argv.exponent) : readTestable(argv.exponent);
-		const search = readSearch(exponent, config);
+		const exponent = config.b1 === null ? parseExponent(argv.exponent) : parseTestableExponent(argv.exponent);
+		const search = chooseSearch(exponent, config);
 		const { threads, nice, memory, "data-dir": dataDir } = config;
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, nice, dataDir, ...(memory === null ? {} : { memoryMib: memory }) },
@@ -173,27 +161,23 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	},
 });
 
-/** The bound in bits is a logarithm, so a whole number of bits can be slightly too small. */
-const ROUNDED = 1e-9;
-
-function factorSentence(result: FactorResult, isAsked: boolean): string {
+function factorSentence(result: FactorResult, hasExplicitBits: boolean): string {
 	const { exponent, factor } = result;
 	if (result.method === "P-1") {
 		const bounds = `B1 = ${result.b1}${result.b2 > result.b1 ? ` and B2 = ${result.b2}` : ""}`;
 		return `M${exponent}: P-1 finds ${factor === null ? `no factor with ${bounds}` : `the factor ${factor}`}`;
 	}
 	if (factor !== null) return `M${exponent} has the factor ${factor}`;
-	const isTried = isAsked || result.bits > result.from;
-	// The bound is rounded down to whole bits, as in the JSON result.
-	return isTried
-		? `M${exponent} has no factor below 2^${Math.floor(result.bits + ROUNDED)}`
+	const wasSearched = hasExplicitBits || result.bits > result.from;
+	return wasSearched
+		? `M${exponent} has no factor below 2^${wholeBits(result.bits)}`
 		: `M${exponent}: not searched for factors, because a test is faster; use --bits to search anyway`;
 }
 
-function readSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>): FactorSearch {
+function chooseSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>): FactorSearch {
 	if (exponent > limits.LARGEST_FACTORED_EXPONENT)
 		throw new UsageError(`the exponent can be at most ${limits.LARGEST_FACTORED_EXPONENT}: give a smaller one`);
-	if (b1 !== null && bits !== null) throw new UsageError("--bits and --b1 are different methods to find factors: give only one of them");
+	if (b1 !== null && bits !== null) throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
 	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the bound of the second stage: give --b1 as well");
 	if (b1 !== null) {
 		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.refusalOfBounds({ b1, b2: b2 ?? 0 });
@@ -201,17 +185,17 @@ function readSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits" |
 		return { method: "P-1", b1, b2: b2 ?? 0 };
 	}
 	if (bits === null) return { method: "TF" };
-	const most = Math.floor(limits.LARGEST_K_BITS + Math.log2(2 * exponent));
+	const maxBits = Math.floor(limits.LARGEST_K_BITS + Math.log2(2 * exponent));
 	if (limits.needsLargerK(exponent, bits))
-		throw new UsageError(`--bits: at most ${most} for the exponent ${exponent}; more would take years`);
+		throw new UsageError(`--bits: at most ${maxBits} for the exponent ${exponent}; more would take years`);
 	return { method: "TF", bits };
 }
 
 const CERTIFY_OPTIONS = {
 	...optionGroup("Certify:", {
 		squarings: { help: "number of squarings: the last number in a Cert= line", read: integer(1, 2 ** 31) },
-		start: { help: "file with the start value, little-endian, or as the server sends it, with an MD5 hash before it", read: readPath },
-		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: readAid },
+		start: { help: "file with the start value: little-endian, optionally after an MD5 hash as the server sends it", read: path },
+		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
 		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
 	}),
 	"data-dir": SHARED_OPTIONS["data-dir"],
@@ -221,12 +205,9 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	command: "certify <exponent>",
 	describe: "Compute the squarings of a GIMPS certificate modulo 2^EXPONENT - 1",
 	builder: (yargs) =>
-		withExponent(yargs).example(
-			"$0 certify 110503 --squarings 432 --start M110503.start",
-			"Ctrl-C saves the work, and the same command continues it",
-		),
+		withExponent(yargs).example("$0 certify 110503 --squarings 432 --start M110503.start", "Ctrl-C saves, and the same command resumes"),
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
-		const exponent = readTestable(argv.exponent);
+		const exponent = parseTestableExponent(argv.exponent);
 		if (squarings === null || start === null)
 			throw new UsageError("give both --squarings and --start: the number of squarings and their start value");
 		await runTask(
@@ -240,7 +221,7 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	},
 });
 
-function readAid(text: string): string {
+function parseAid(text: string): string {
 	if (!/^[0-9A-F]{32}$/i.test(text)) throw new Error("must be 32 hexadecimal digits");
 	return text.toUpperCase();
 }
@@ -254,13 +235,13 @@ export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 	command: "verify <file>",
 	describe: "Check the proof of a PRP test",
 	builder: (yargs) =>
-		withFile(withJson(yargs), "a proof file, made by this program or another one").example(
+		withFile(yargs.option("json", JSON_OPTION), "a proof file, made by this program or another one").example(
 			"$0 verify gimps-data/proof/M110527-5.proof",
 			"the exit code is 0 if the proof is valid, and 1 if it is not",
 		),
 	handler: async ({ threads, "data-dir": dataDir }, argv) => {
 		const verdict = await runTask(
-			{ json: argv.json, subject: argv.file, threads, dataDir, onlyReads: true },
+			{ json: argv.json, subject: argv.file, threads, dataDir, isReadOnly: true },
 			(engine, options) => engine.verifyProof(argv.file, options),
 			(result) => [proofSentence(result), gimpsProofVerdict(result)],
 		);

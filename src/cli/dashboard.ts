@@ -1,17 +1,28 @@
 // The command dashboard: shows nodes that run elsewhere on one web page. It never starts or stops them.
-import { DASHBOARD_OPTIONS } from "../config/options.ts";
+import { CLUSTER_OPTIONS, NODE_OPTIONS } from "../config/options.ts";
+import { optionGroup } from "../config/reading.ts";
+import { httpRoots } from "../config/values.ts";
 import { startClusterHttp } from "../http/serve.ts";
 import { defineCommand } from "./command.ts";
 import { CommandError, onEndSignal } from "./endings.ts";
 
+export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
+	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: parseNodes },
+	http: CLUSTER_OPTIONS.http,
+	"http-host": NODE_OPTIONS["http-host"],
+	"http-allow": NODE_OPTIONS["http-allow"],
+});
+
+function parseNodes(text: string): string[] {
+	const urls = httpRoots(text);
+	if (urls.length === 0) throw new Error("must be PORT, HOST:PORT or http://HOST:PORT");
+	return urls;
+}
+
 export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
 	describe: "Show nodes that run elsewhere on a web page",
-	builder: (yargs) =>
-		yargs.example(
-			"$0 dashboard --nodes 9001,http://lab7:9002",
-			"show two nodes that were started with --http, one of them on this machine",
-		),
+	builder: (yargs) => yargs.example("$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"),
 	handler: async (config) => {
 		const http = await startClusterHttp({
 			host: config["http-host"],

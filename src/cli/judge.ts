@@ -1,34 +1,31 @@
-// The command judge: tests a node that somebody wrote against the protocol. Prints a report on stdout and progress on stderr. The exit code is 0 if all
-// checks pass. Ends all processes that it started, also when it is interrupted.
+// The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and prints the report on stdout. The checks are grouped into
+// levels of increasing difficulty. The exit code is 0 if all of them pass. All processes that it starts are stopped, even if it is interrupted.
 import { NODE_OPTIONS } from "../config/options.ts";
-import { integer, nearest, optionGroup, UsageError } from "../config/reading.ts";
+import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
+import { integer } from "../config/values.ts";
 import { CHECK_IDS, type CheckId, CHECKS, checksUpTo, LEFT_OUT, type Part, PARTS, TITLE_OF } from "../lab/judge/checks.ts";
 import { judge, type Verdict } from "../lab/judge/judge.ts";
 import type { Entry } from "../lab/judge/conversation.ts";
 import type { Outcome } from "../lab/judge/trial.ts";
 import { GENERATE_EVERY_MS } from "../protocol/base/limits.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
-import { sanitize, type Paint, paintFor } from "./terminal/look.ts";
-import { defineCommand, EXAMPLE_COMMAND, HOW_TO_START, nodeCommand } from "./command.ts";
+import { chooseStyle, createPaint, sanitize } from "./terminal/style.ts";
+import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
 import { untilInterrupted } from "./endings.ts";
 
-/** How long the checks up to each part of a level usually take, for the message at the start. */
+/** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };
-
-const LEVELS = [...new Set(CHECK_IDS.map((id) => CHECKS[id].level))];
+const MAX_LEVEL = PARTS.at(-1);
+const paint = createPaint(chooseStyle("pretty", { isTerminal: process.stdout.isTTY }) === "coloured");
 
 const JUDGE_OPTIONS = {
 	...optionGroup("Judge:", {
 		// Level 7 was added later. It is off by default, so that nodes that have passed before still pass.
-		level: {
-			help: `highest level to test, from 1 to ${LEVELS.at(-1)}; 5a and 5b are the parts of level 5`,
-			fallback: "6",
-			read: readLevel,
-		},
-		check: { help: "run a single check, by the name that the report shows, such as redials", read: readCheck },
-		"start-within": { help: "most seconds until the node listens on its port", fallback: "100", read: integer(1, 3_600) },
+		level: { help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 has the parts 5a and 5b`, fallback: "6", read: parseLevel },
+		check: { help: "run a single check, by the name that the report shows, such as redials", read: parseCheck },
+		"start-within": { help: "seconds to wait until the node listens on its port", fallback: "100", read: integer(1, 3_600) },
 	}),
-	...optionGroup("Periods of the node:", {
+	...optionGroup("Timing that the node is expected to follow:", {
 		"ping-every": NODE_OPTIONS["ping-every"],
 		"evict-every": NODE_OPTIONS["evict-every"],
 		"stale-after": NODE_OPTIONS["stale-after"],
@@ -40,18 +37,18 @@ const JUDGE_OPTIONS = {
 	}),
 };
 
-/** Returns the last part of the level. */
-function readLevel(text: string): Part {
-	const part = PARTS.findLast((one) => one === text || String(Number.parseInt(one)) === text);
+/** A level with several parts stands for its last part: 5 means 5b. */
+function parseLevel(text: string): Part {
+	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
 	if (part === undefined)
-		throw new Error(`must be a whole number from 1 to ${LEVELS.at(-1)}, 5a or 5b (levels 8 to 11 are those of judge --network)`);
+		throw new Error(`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 are those of judge --network)`);
 	return part;
 }
 
-function readCheck(text: string): CheckId {
-	const id = CHECK_IDS.find((one) => one === text);
-	const meant = nearest(text, CHECK_IDS);
-	if (id === undefined) throw new Error(`must be ${meant ?? `one of ${CHECK_IDS.join(", ")}`}`);
+function parseCheck(text: string): CheckId {
+	const id = CHECK_IDS.find((candidate) => candidate === text);
+	const suggestion = closestMatch(text, CHECK_IDS);
+	if (id === undefined) throw new Error(`must be ${suggestion ?? `one of ${CHECK_IDS.join(", ")}`}`);
 	return id;
 }
 
@@ -60,28 +57,21 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	describe: "Test a node of your own against the protocol: judge [options] -- COMMAND ARGS",
 	builder: (yargs) =>
 		yargs
-			.option("json", { type: "boolean", default: false, describe: "print the report as one JSON object" })
-			.option("network", {
-				type: "boolean",
-				default: false,
-				describe: "run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)",
-			})
+			.option("json", switchOption("print the report as one JSON object"))
+			.option("network", switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"))
 			.usage(
 				"$0 judge [options] -- COMMAND ARGS\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
 			)
 			.example(`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING")
 			.example(`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check")
-			.example(
-				`$0 judge --network -- ${EXAMPLE_COMMAND}`,
-				"measure how many of 25 copies a message reaches, how soon, and with how much traffic",
-			)
+			.example(`$0 judge --network -- ${EXAMPLE_COMMAND}`, "measure the reach, speed and traffic of a message among 25 copies")
 			.example('$0 judge -- ./node --port "{port}" --peers "{peers}"', "test levels 1 to 6"),
 	handler: async (config, argv) => {
 		const command = nodeCommand(argv);
-		if (command.length === 0) throw new UsageError(`judge: ${HOW_TO_START}`);
+		if (command.length === 0) throw new UsageError(`judge: ${NODE_COMMAND_HINT}`);
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
-		const began = performance.now();
+		const startedAt = performance.now();
 		if (!argv.json) {
 			const count = checks.length === 1 ? "1 check" : `${checks.length} checks in parallel`;
 			const usual = USUAL_SECONDS[config.check === null ? config.level : CHECKS[config.check].part];
@@ -107,21 +97,21 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		);
 		if (showsProgress) process.stderr.write("\r");
 		if (verdict === undefined) return;
-		const seconds = (performance.now() - began) / 1_000;
-		process.stdout.write(argv.json ? jsonReport(verdict, seconds) : textReport(verdict, seconds, paintFor(process.stdout)));
+		const seconds = (performance.now() - startedAt) / 1_000;
+		process.stdout.write(argv.json ? jsonReport(verdict, seconds) : textReport(verdict, seconds));
 		process.exitCode = hasPassed(verdict) ? 0 : 1;
 	},
 });
 
+/** Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding. */
 async function judgeAsNetwork(command: readonly string[], startWithinMs: number, isJson: boolean): Promise<void> {
 	const { judgeNetwork } = await import("../lab/judge/network.ts");
 	const report = (text: string): void => void process.stderr.write(`${text}\n`);
 	const verdict = await untilInterrupted((signal) => judgeNetwork({ command, startWithinMs, signal, report }));
 	if (verdict === undefined) return;
 	const { levels, saw } = verdict;
-	const paint = paintFor(process.stdout);
 	const lines = levels.flatMap(({ level, sentence, passed, yours, ours, flood }) => {
-		const mark = passed ? paint.good("ok  ") : paint.tone.error("FAIL");
+		const mark = passed ? paint.green("ok  ") : paint.tone.error("FAIL");
 		const others = paint.dim(`gimps-node: ${ours}   plain flood: ${flood}`);
 		return [`  ${mark} Level ${level}: ${sentence}`, `         yours: ${yours}   ${others}`];
 	});
@@ -131,13 +121,12 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 	process.exitCode = passed ? 0 : 1;
 }
 
-/** Longer conversations and lines are cut, since their beginning shows what went wrong. */
-const SHOWN_ENTRIES = 12;
-const SHOWN_CHARACTERS = 200;
-/** How many of the last lines that a node wrote are shown. */
-const OUTPUT_LINES = 12;
-/** The number of fields of a message in the base protocol. */
-const USUAL_FIELDS = 6;
+/** For a failed check, the report shows the conversation: the messages between the node and the judge. Its beginning shows what went wrong. */
+const MAX_SHOWN_ENTRIES = 12;
+const MAX_SHOWN_CHARACTERS = 200;
+const MAX_OUTPUT_LINES = 12;
+/** A message with more fields than this is shown as JSON. */
+const BASE_PROTOCOL_FIELDS = 6;
 
 function hasPassed({ checks }: Verdict): boolean {
 	return checks.every(({ outcome }) => outcome.is === "passed");
@@ -155,41 +144,41 @@ function jsonReport(verdict: Verdict, seconds: number): string {
 	return `${JSON.stringify({ passed: hasPassed(verdict), seconds: Math.round(seconds * 10) / 10, checks: rows, crashes, left_out: LEFT_OUT })}\n`;
 }
 
-function textReport({ checks, failedNodes }: Verdict, seconds: number, paint: Paint): string {
-	const parts = [...Map.groupBy(checks, ({ part }) => part)].map(([part, ofPart]) => {
-		const lines = ofPart.map((check) => checkReport(check, paint));
-		return `${paint.title(`Level ${part}: ${TITLE_OF[part]}`)}\n${lines.join("")}`;
+function textReport({ checks, failedNodes }: Verdict, seconds: number): string {
+	const parts = [...Map.groupBy(checks, ({ part }) => part)].map(([part, partChecks]) => {
+		const lines = partChecks.map(checkReport);
+		return `${paint.bold(`Level ${part}: ${TITLE_OF[part]}`)}\n${lines.join("")}`;
 	});
 	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program, so the output of one of them is enough.
 	const withOutput = failedNodes.filter(({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "");
-	const outputs = [...new Map(withOutput.map((node) => [node.isCrashed ? node.stderr : null, node])).values()].map(outputOf);
+	const outputs = [...new Map(withOutput.map((node) => [node.isCrashed ? node.stderr : null, node])).values()].map(formatOutput);
 	const count = (is: Outcome["is"]): number => checks.filter(({ outcome }) => outcome.is === is).length;
-	const sum = `${count("passed")} passed, ${count("failed")} failed, ${count("not reached")} not reached, in ${seconds.toFixed(0)} s`;
+	const summary = `${count("passed")} passed, ${count("failed")} failed, ${count("not reached")} not reached, in ${seconds.toFixed(0)} s`;
 	const legend =
-		"\nIn a conversation, > marks what your node did, and < what the judge did as the peer whose number stands before it; (n) is the number of the connection.\n";
-	return `${[...parts, ...outputs].join("\n")}${count("failed") > 0 ? legend : ""}\n${sum}\n`;
+		"\nIn a conversation, > marks what your node did, and < what the judge did as the peer with the id shown; (n) is the number of the connection.\n";
+	return `${[...parts, ...outputs].join("\n")}${count("failed") > 0 ? legend : ""}\n${summary}\n`;
 }
 
-function checkReport({ id, sentence, section, outcome }: Verdict["checks"][number], paint: Paint): string {
-	if (outcome.is === "passed") return `  ${paint.good("ok  ")} ${sentence}\n`;
+function checkReport({ id, sentence, section, outcome }: Verdict["checks"][number]): string {
+	if (outcome.is === "passed") return `  ${paint.green("ok  ")} ${sentence}\n`;
 	const where = paint.dim(`[${id}; read docs/PROTOCOL.md, section ${section}]`);
 	if (outcome.is === "not reached") return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
-	const shown = outcome.conversation.slice(0, SHOWN_ENTRIES).map((entry) => `         ${line(entry, paint)}\n`);
-	const left = outcome.conversation.length - SHOWN_ENTRIES;
-	const more = left > 0 ? `         ... ${left} more\n` : "";
+	const shown = outcome.conversation.slice(0, MAX_SHOWN_ENTRIES).map((entry) => `         ${formatEntry(entry)}\n`);
+	const hidden = outcome.conversation.length - MAX_SHOWN_ENTRIES;
+	const more = hidden > 0 ? `         ... ${hidden} more\n` : "";
 	return `  ${paint.tone.error("FAIL")} ${sentence}\n         but ${outcome.reason}   ${where}\n${shown.join("")}${more}`;
 }
 
-function line({ at, by, peer, link, what, text }: Entry, paint: Paint): string {
-	const shown = what === "says" ? (inShort(text) ?? sanitize(text)) : what;
-	const cut = shown.length > SHOWN_CHARACTERS ? `${shown.slice(0, SHOWN_CHARACTERS)} ...` : shown;
+function formatEntry({ at, by, peer, link, what, text }: Entry): string {
+	const shown = what === "says" ? (abbreviate(text) ?? sanitize(text)) : what;
+	const cut = shown.length > MAX_SHOWN_CHARACTERS ? `${shown.slice(0, MAX_SHOWN_CHARACTERS)} ...` : shown;
 	return `${paint.dim(`${(at / 1_000).toFixed(3).padStart(7)} s  ${peer} (${link})`)} ${by === "node" ? ">" : "<"} ${cut}`;
 }
 
-/** Returns a short form of a message. Returns null if the user should see the JSON, because the message is invalid or has unusual fields. */
-function inShort(text: string): string | null {
+/** Abbreviates a message. Returns null if the user should see the JSON, because the message is invalid or has unusual fields. */
+function abbreviate(text: string): string | null {
 	const read = parseMessage(text);
-	if (read.kind !== "message" || Object.keys(JSON.parse(text) as object).length > USUAL_FIELDS) return null;
+	if (read.kind !== "message" || Object.keys(JSON.parse(text) as object).length > BASE_PROTOCOL_FIELDS) return null;
 	const { msg_type: type, msg_id, msg_forwarder: forwarder, msg_originator: originator, ttl } = read.message;
 	if (read.message.msg_type === "PRIME")
 		return `PRIME  data ${read.message.data}, ttl ${ttl}, msg_id ${msg_id}, originator ${originator}, forwarder ${forwarder}`;
@@ -197,9 +186,9 @@ function inShort(text: string): string | null {
 }
 
 /** Returns the last lines that a node wrote, and how it ended. */
-function outputOf({ isCrashed, ending, stdout, stderr }: Verdict["failedNodes"][number]): string {
+function formatOutput({ isCrashed, ending, stdout, stderr }: Verdict["failedNodes"][number]): string {
 	const texts = [stdout, stderr].filter((text) => text.trim() !== "");
-	const lines = texts.flatMap((text) => text.trimEnd().split("\n")).slice(-OUTPUT_LINES);
+	const lines = texts.flatMap((text) => text.trimEnd().split("\n")).slice(-MAX_OUTPUT_LINES);
 	const what = lines.length === 0 ? "wrote nothing" : "wrote:";
 	return `A node ${isCrashed ? ending : "kept running"}, and ${what}\n${lines.map((text) => `  | ${text}\n`).join("")}`;
 }

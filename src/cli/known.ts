@@ -4,9 +4,9 @@ import { checkRange, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, optionGroup } from "../config/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
-import { type Fact, ListTable } from "../gimps/known/list-table.ts";
+import { type Fact, ListParser } from "../gimps/known/list-parser.ts";
 import { makeFolder } from "../storage/data-folder.ts";
-import { defineCommand, readFileArgument } from "./command.ts";
+import { defineCommand, parseFileArgument } from "./command.ts";
 import { CommandError } from "./endings.ts";
 
 const KNOWN_OPTIONS = optionGroup("Known:", {
@@ -15,7 +15,8 @@ const KNOWN_OPTIONS = optionGroup("Known:", {
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to import" },
 });
 
-const LISTS = "factors (exponent,k or exponent,factor), bounds (exponent, tfnf, b1, b2), reports of LL and PRP tests, or results.json.txt";
+const SUPPORTED_LISTS =
+	"factors (exponent,k or exponent,factor), bounds (exponent, tfnf, b1, b2), reports of LL and PRP tests, or results.json.txt";
 
 export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	command: "known <file..>",
@@ -25,7 +26,7 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 			.positional("file", {
 				type: "string",
 				array: true,
-				coerce: (files: string[]) => files.map(readFileArgument),
+				coerce: (files: string[]) => files.map(parseFileArgument),
 				demandOption: true,
 				describe: "lists to import; they can be compressed as .xz, .gz or .zip",
 			})
@@ -42,44 +43,44 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	},
 });
 
-/** Titles and remarks may take up this many lines above the table. */
-const MOST_LINES_ABOVE = 10;
+/** A list may start with this many lines of titles and notes before its format must be recognized. */
+const MAX_PREAMBLE_LINES = 10;
 
 /** Imports a list, and prints what was imported and what was left out. Throws CommandError and imports nothing if the format is unknown. */
 async function importList(store: KnownStore, list: ListFile, { from, to }: Config<typeof KNOWN_OPTIONS>): Promise<void> {
-	const table = new ListTable(from, to ?? Number.POSITIVE_INFINITY);
-	const imported = new Map<string, number>();
-	const leftOut = new Map<string, number>();
-	const count = (counts: Map<string, number>, what: string): void => void counts.set(what, (counts.get(what) ?? 0) + 1);
+	const parser = new ListParser(from, to ?? Number.POSITIVE_INFINITY);
+	const importedCounts = new Map<string, number>();
+	const skippedCounts = new Map<string, number>();
+	const count = (counts: Map<string, number>, kind: string): void => void counts.set(kind, (counts.get(kind) ?? 0) + 1);
 	const checkFormat = (): void => {
-		const start = table.unknownFormat?.slice(0, 80);
+		const start = parser.unknownFormat?.slice(0, 80);
 		if (start !== undefined)
-			throw new CommandError(`${list.name} has an unknown format. It begins with "${start}"; give lists of ${LISTS}`);
+			throw new CommandError(`${list.name} has an unknown format. It begins with "${start}"; give lists of ${SUPPORTED_LISTS}`);
 	};
 	async function* facts(): AsyncGenerator<Fact> {
 		let lines = 0;
 		for await (const line of list.lines) {
-			const fact = table.read(line);
-			if (lines++ === MOST_LINES_ABOVE) checkFormat();
+			const fact = parser.parseLine(line);
+			if (lines++ === MAX_PREAMBLE_LINES) checkFormat();
 			if (fact === null) continue;
 			if (typeof fact === "string") {
-				count(leftOut, fact);
+				count(skippedCounts, fact);
 				continue;
 			}
-			count(imported, kindOf(fact));
+			count(importedCounts, kindOf(fact));
 			yield fact;
 		}
 		checkFormat();
 	}
 	await store.add(list.name, Math.floor(Date.now() / 1_000), facts());
-	const textOf = (counts: Map<string, number>): string =>
-		[...counts].map(([what, number]) => `${what}: ${number.toLocaleString("en")}`).join(", ");
-	const rest = leftOut.size > 0 ? `; left out: ${textOf(leftOut)}` : "";
-	process.stdout.write(`${list.name}: ${textOf(imported) || "nothing of use"}${rest}\n`);
+	const format = (counts: Map<string, number>): string =>
+		[...counts].map(([kind, number]) => `${kind}: ${number.toLocaleString("en")}`).join(", ");
+	const skipped = skippedCounts.size > 0 ? `; left out: ${format(skippedCounts)}` : "";
+	process.stdout.write(`${list.name}: ${format(importedCounts) || "nothing to import"}${skipped}\n`);
 }
 
 function kindOf({ factor, isComposite }: Fact): string {
 	if (factor !== undefined) return "factors";
-	// "factored": others have searched for factors and found none.
+	// As in GIMPS's lists, "factored" means that factors were searched for, not that one was found.
 	return isComposite === true ? "tested by others" : "factored by others";
 }

@@ -1,35 +1,37 @@
-// The entry point of the command line: parses the arguments, runs the command, and prints errors. Results go to stdout, everything else to stderr.
-// Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted.
+// The entry point of the command line: parses the arguments with yargs, runs the command, and turns errors into one-line messages.
+// Results go to stdout, everything else to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted.
 import type { Argv } from "yargs";
-import { dashed, flag, hasOptions, ignoredVariables, nearest, readOption, UsageError } from "../config/reading.ts";
+import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
+import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { VERSION } from "../platform/version.ts";
+import { isNpmStart, NODE_COMMAND_HINT, type ParsedCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
-import { HOW_TO_START, isNpmStart, type ParsedCommand } from "./command.ts";
-import { prepareEndings } from "./endings.ts";
+import { installProcessHandlers } from "./endings.ts";
 
-const WIDEST_COLUMNS = 110;
+type Parsed = Extract<Argv["parsed"], object>;
 
-const COMMANDS = [...COMMAND_NAMES, "completion"];
-
-/** The names of errors whose messages are written for users. They are printed in one line, without a stack trace. */
+const MAX_HELP_COLUMNS = 110;
+const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
+/** The names of errors whose messages are written for users. They are printed without a stack trace. */
 const USER_ERRORS = ["CommandError", "EngineError", "LedgerError", "MissingPackageError", "NetworkFailure", "RespondFileError"];
 
-prepareEndings();
-await connectLocallyWithoutProxy();
+installProcessHandlers();
+await bypassProxyForLocalhost();
 
-const typed = process.argv.slice(2);
-const end = typed.includes("--") ? typed.indexOf("--") : typed.length;
-/** The arguments before --. Those after it are the command line of another program. takeCommand() removes the command from them. */
-const words = typed.slice(0, end);
+const args = process.argv.slice(2);
+/** "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`. */
+const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
-// If the environment contains options, all commands are loaded, because a variable may be an option of any of them.
-const commands = await loadCommands(hasOptions(process.env) ? undefined : commandToLoad());
-const names = commands.flatMap(({ options }) => Object.keys(options));
-const command = takeCommand();
+// A GIMPS_NODE_ variable may be an option of any command, so all of them are loaded to check it.
+const commands = await loadCommands(hasOptionVariables(process.env) ? undefined : guessCommand());
+const options = commands.flatMap((command) => Object.entries(command.options));
+const optionNames = options.map(([name]) => name);
+// The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the value of --json.
+const commandArg = extractCommand();
 
 const parser = commands
-	.reduce((all, { addTo }) => addTo(all), yargs([...command, ...words.map(withDashes), ...typed.slice(end)]))
+	.reduce((all, { addTo }) => addTo(all), yargs([...commandArg, ...args.map(normalizeOption), ...foreignArgs]))
 	.scriptName("gimps-node")
 	.usage("$0: a peer-to-peer search for Mersenne primes")
 	.command(
@@ -39,128 +41,112 @@ const parser = commands
 		// yargs' own completion() would also run the default command, because exitProcess is off.
 		() => void parser.showCompletionScript(),
 	)
-	.middleware(checkTyped)
+	.middleware(checkArguments)
 	.strict()
 	// Error messages need the names as they were typed.
 	.parserConfiguration({ "camel-case-expansion": false, "populate--": true })
-	// All texts are in English. The help calls the value of an option "value", not "string", since many are numbers or addresses.
 	.detectLocale(false)
+	// The help would show "[string]" even for options that take numbers.
 	.updateStrings({ string: "value" })
 	.version(VERSION)
 	.help()
 	.alias("help", "h")
-	.wrap(Math.min(process.stdout.columns || 80, WIDEST_COLUMNS))
+	.wrap(Math.min(process.stdout.columns || 80, MAX_HELP_COLUMNS))
 	.exitProcess(false)
 	.fail((message: string | null, error: Error | undefined) => {
-		throw error ?? new UsageError(unknownName(parser.parsed || { argv: { _: [], $0: "" }, aliases: {} }) ?? message ?? "wrong usage");
+		throw error ?? new UsageError(describeUnknownName() ?? message ?? "wrong usage");
 	});
 
 try {
-	await parsedCommand()?.();
+	await parseCommand()?.();
 } catch (error) {
 	if (!(error instanceof Error)) throw error;
-	// yargs has an error class of its own.
-	const isUsage = error instanceof UsageError || error.name === "YError";
-	/** The operating system refused to read or write a file. */
+	const isUsageError = error instanceof UsageError || error.name === "YError";
 	const isFileError = "syscall" in error && "path" in error;
-	if (!(isUsage || isFileError || USER_ERRORS.includes(error.name))) throw error;
-	const hint = isUsage ? `; see ${helpOfCommand()}` : "";
+	if (!(isUsageError || isFileError || USER_ERRORS.includes(error.name))) throw error;
+	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)
 		.replaceAll(/\p{Cc}+/gu, " ")
 		.replace(/^Not enough non-option arguments.*/, "the command needs another argument")
 		.replace(/^Not enough arguments following: (.*)/, "--$1 needs a value");
-	process.stderr.write(`gimps-node: ${message}${hint}\n`);
-	process.exitCode = isUsage ? 2 : 1;
+	process.stderr.write(`gimps-node: ${message}${isUsageError ? `; see ${help}` : ""}\n`);
+	process.exitCode = isUsageError ? 2 : 1;
 }
 // Exiting explicitly saves the time that Node would need to free its heap.
 process.once("beforeExit", () => process.exit());
 
-/** If Node uses a proxy, connections within this machine must bypass it. */
-async function connectLocallyWithoutProxy(): Promise<void> {
+async function bypassProxyForLocalhost(): Promise<void> {
 	const excluded = process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "";
 	if (excluded !== "*") process.env["no_proxy"] = `${excluded},localhost,127.0.0.1,::1,[::1]`;
 	if (process.env["NODE_USE_ENV_PROXY"] !== "1") return;
-	// fetch() reads this variable for each request, but Node's http module has read it already, so it needs a new agent.
+	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it needs a new agent.
 	const { default: http } = await import("node:http");
 	http.globalAgent = new http.Agent({ keepAlive: true, proxyEnv: process.env });
 }
 
-/**
- * Guesses the command, so that the others need not be loaded: the first word, or `run` if there are only options. Returns undefined if it could be any
- * command. takeCommand() finds the command for certain, but needs the options of the loaded ones.
- */
-function commandToLoad(): string | undefined {
-	if (words[0]?.startsWith("-") === false) return words[0];
-	return words.some((word) => COMMANDS.includes(word) || /^(-h|--help|--get-yargs-completions)/.test(word)) ? undefined : "run";
+/** Names the one command that has to be loaded: the first argument, or `run` if there are only options. Returns undefined if it could be any. */
+function guessCommand(): string | undefined {
+	if (args[0]?.startsWith("-") === false) return args[0];
+	return args.some((arg) => ALL_COMMANDS.includes(arg) || /^(-h|--help|--get-yargs-completions)/.test(arg)) ? undefined : "run";
 }
 
-/**
- * Returns the function that runs the command, or undefined if yargs has done everything, as for --help and --version. The function is not an error: the
- * handlers that defineCommand() gives to yargs throw it, which is the quickest way out of yargs.
- */
-function parsedCommand(): ParsedCommand | undefined {
+/** Removes the command from `args`, and returns it in an array, which is empty if there is none. It is the first argument that is not part of an option. */
+function extractCommand(): string[] {
+	const takesValue = (arg = ""): boolean => options.some(([name, { isFlag }]) => !isFlag && name === toKebabCase(arg.slice(2)));
+	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
+	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
+}
+
+/** Returns the function that runs the command; undefined for --help and the like. The function is thrown out of yargs: see defineCommand(). */
+function parseCommand(): ParsedCommand | undefined {
 	try {
 		parser.parseSync();
+		return undefined;
 	} catch (thrown) {
 		if (typeof thrown === "function") return thrown as ParsedCommand;
 		throw thrown;
 	}
-	return undefined;
 }
 
-/** Removes the command from `words` and returns it. yargs must get it first: in `--json test 61` it would take `test` for the value of --json. */
-function takeCommand(): string[] {
-	const valued = commands.flatMap(({ options }) => Object.keys(options).filter((name) => options[name]?.isFlag !== true));
-	const isValue = (place: number): boolean => valued.includes(dashed(words[place - 1]?.slice(2) ?? ""));
-	const place = words.findIndex((word, i) => !word.startsWith("-") && !isValue(i));
-	return COMMANDS.includes(words[place] ?? "") ? words.splice(place, 1) : [];
+/** Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. */
+function normalizeOption(arg: string): string {
+	const [, name, value = ""] = /^--([a-z]+[A-Z]\w*)(=.*)?$/s.exec(arg) ?? [];
+	return name !== undefined && optionNames.includes(toKebabCase(name)) ? `--${toKebabCase(name)}${value}` : arg;
 }
 
-/** Replaces --pingEvery=2 by --ping-every=2. Earlier releases accepted both. */
-function withDashes(word: string): string {
-	const [, name, rest = ""] = /^--([a-z]+[A-Z]\w*)(=.*)?$/s.exec(word) ?? [];
-	return name !== undefined && names.includes(dashed(name)) ? `--${dashed(name)}${rest}` : word;
-}
-
-type Parsed = Extract<Argv["parsed"], object>;
-
-/** Finds the errors that yargs does not detect, and corrects how it reads yes-or-no options. */
-function checkTyped(argv: Parsed["argv"]): void {
-	const rest = argv["--"];
-	if (!["judge", "cluster", "class"].includes(String(argv._[0])) && Array.isArray(rest))
-		throw new UsageError(`unknown argument ${rest[0]} after --`);
-	// yargs takes every value except "true" for no, also misspelt ones.
-	for (const word of words) {
-		const [, name = "", answer = ""] = /^--([\w-]+)=(.*)$/s.exec(word) ?? [];
-		if (typeof argv[dashed(name)] === "boolean") argv[dashed(name)] = readOption(flag, { source: `--${name}`, text: answer });
+/** Finds the errors that yargs does not detect. */
+function checkArguments(argv: Parsed["argv"]): void {
+	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0])))
+		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
+	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these values are parsed again.
+	for (const arg of args) {
+		const [, name = "", text = ""] = /^--([\w-]+)=(.*)$/s.exec(arg) ?? [];
+		if (typeof argv[toKebabCase(name)] === "boolean") argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
 	}
-	const ignored = ignoredVariables(process.env, names);
+	const ignored = ignoredVariables(process.env, optionNames);
 	if (ignored.length > 0) process.stderr.write(`ignored variables in the environment, which are not options: ${ignored.join(", ")}\n`);
 }
 
-/** Describes the first unknown command or option; undefined if all are known. aliases: its keys are the options that the command has. */
-function unknownName({ argv, aliases }: Pick<Parsed, "argv" | "aliases">): string | undefined {
-	const word = argv._[0]?.toString();
-	if (word !== undefined && !COMMANDS.includes(word)) return `unknown command ${word}${meaning(nearest(word, COMMANDS))}`;
-	if (word === "judge" && argv._.length > 1) return `judge: ${HOW_TO_START}`;
-	const option = Object.keys(argv).find((name) => !["_", "$0", "--"].includes(name) && !(name in aliases));
-	if (option === undefined) return undefined;
+/** After a failed parse, names the first unknown command or option, with a suggestion. Returns undefined if all are known. */
+function describeUnknownName(): string | undefined {
+	if (!parser.parsed) return undefined;
+	const { argv, aliases } = parser.parsed;
+	const command = argv._[0]?.toString();
+	if (command !== undefined && !ALL_COMMANDS.includes(command))
+		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
+	if (command === "judge" && argv._.length > 1) return `judge: ${NODE_COMMAND_HINT}`;
 	const known = Object.keys(aliases);
-	// For --port, a cluster suggests --base-port.
-	const meant = nearest(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
-	return `unknown option ${typedName(option)}${meaning(meant && typedName(meant))}`;
+	const option = Object.keys(argv).find((name) => !["_", "$0", "--", ...known].includes(name));
+	if (option === undefined) return undefined;
+	// The second rule suggests --base-port for `cluster --port`.
+	const suggestion = closestMatch(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
+	return `unknown option ${withDashes(option)}${didYouMean(suggestion && withDashes(suggestion))}`;
 }
 
-/** Returns the command that prints the help, such as "gimps-node cluster --help". */
-function helpOfCommand(): string {
-	if (isNpmStart()) return "npm start -- --help";
-	return ["gimps-node", ...command, "--help"].join(" ");
-}
-
-function meaning(name: string | undefined): string {
+function didYouMean(name: string | undefined): string {
 	return name === undefined ? "" : ` (did you mean ${name}?)`;
 }
 
-function typedName(option: string): string {
+function withDashes(option: string): string {
 	return option.length === 1 ? `-${option}` : `--${option}`;
 }

@@ -1,4 +1,4 @@
-// The command page: writes an HTML file that simulates a network in the browser, without a server. It overwrites no file other than an earlier page.
+// The command page: writes an HTML file that simulates a network in the browser, without a server. It overwrites only files that it wrote itself.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -7,14 +7,9 @@ import { explainFileError } from "../platform/file-error.ts";
 import { CommandError } from "./endings.ts";
 
 const BUILT = new URL("../../dist/standalone/", import.meta.url);
-const PAGE = "standalone.html";
+const PAGE = new URL("standalone.html", BUILT);
 /** A Python interpreter, which the page loads for exercises in Python. */
 const PYTHON = "micropython.js";
-/** A text by which each file is recognised as written by this command. */
-const MARKS: Readonly<Record<string, string>> = {
-	[PAGE]: '<meta name="generator" content="gimps-node"',
-	[PYTHON]: "on the page of gimps-node",
-};
 
 export const pageCommand = defineCommand(NO_OPTIONS, {
 	command: "page <file>",
@@ -22,18 +17,21 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 	builder: (yargs) =>
 		withFile(yargs, "HTML file to write").example("$0 page gossip.html", "write the file, then open it in a browser or send it to others"),
 	handler: (_, { file }) => {
-		if (!existsSync(new URL(PAGE, BUILT))) throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
-		const targets: Readonly<Record<string, string>> = { [PAGE]: file, [PYTHON]: join(dirname(file), PYTHON) };
-		const names = Object.keys(targets).filter((name) => existsSync(new URL(name, BUILT)));
+		if (!existsSync(PAGE)) throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
+		// The marker is a text by which a file is recognized as written by this command.
+		const copies = [
+			{ source: PAGE, target: file, marker: '<meta name="generator" content="gimps-node"' },
+			{ source: new URL(PYTHON, BUILT), target: join(dirname(file), PYTHON), marker: "on the page of gimps-node" },
+		].filter(({ source }) => existsSync(source));
 		try {
-			for (const name of names)
-				if (existsSync(targets[name]!) && !readFileSync(targets[name]!, "utf8").includes(MARKS[name]!))
-					throw new CommandError(`${targets[name]} exists already and was not written by this command: give another name or folder`);
-			for (const name of names) writeFileSync(targets[name]!, readFileSync(new URL(name, BUILT)));
+			for (const { target, marker } of copies)
+				if (existsSync(target) && !readFileSync(target, "utf8").includes(marker))
+					throw new CommandError(`${target} exists already and was not written by this command: give another name or folder`);
+			for (const { source, target } of copies) writeFileSync(target, readFileSync(source));
 		} catch (error) {
 			throw error instanceof CommandError ? error : new CommandError(`cannot write the page: ${explainFileError(error, file)}`);
 		}
 		process.stderr.write(`open this page in a browser: ${pathToFileURL(resolve(file)).href}\n`);
-		if (names.includes(PYTHON)) process.stderr.write(`the exercise in Python also needs ${PYTHON}, in the same folder\n`);
+		if (copies.length > 1) process.stderr.write(`the exercise in Python also needs ${PYTHON}, in the same folder\n`);
 	},
 });

@@ -1,96 +1,99 @@
 // Shows the progress of tests and of searches for factors: on a terminal as one line that is updated in place, otherwise as a new line every 30 s.
-import type { FactorProgress, TestProgress } from "../engine/engine.ts";
-import { duration } from "./terminal/duration.ts";
-import { canDraw } from "./terminal/look.ts";
 import { RemainingTime } from "../common/remaining-time.ts";
+import type { FactorProgress, TestProgress } from "../engine/engine.ts";
+import { duration, plural } from "./terminal/format.ts";
+import { canDraw } from "./terminal/style.ts";
 
-/** The time between two lines if the output is not a terminal. The first one comes sooner, to show that there is progress. */
-const LINE_EVERY_MS = 30_000;
-const FIRST_LINE_MS = 5_000;
-
-export interface ProgressStream {
-	readonly isTTY?: boolean;
-	readonly columns?: number;
-	write(text: string): unknown;
-}
+/** For output that is not a terminal. The first line comes sooner, to show that the work has started. */
+const LINE_INTERVAL_MS = 30_000;
+const FIRST_LINE_DELAY_MS = 5_000;
+const CLEAR_LINE = "\r\u001B[K";
 
 export interface ProgressOptions {
-	readonly stream: ProgressStream;
-	/** Monotonic milliseconds. */
+	readonly stream: { readonly isTTY?: boolean; readonly columns?: number; write(text: string): unknown };
+	/** A monotonic clock in milliseconds. */
 	readonly now?: (() => number) | undefined;
 }
 
-/** Returns further texts to show after the remaining time. secondsToGo: that time; 0 if it is unknown. */
-type FurtherFacts = (secondsToGo: number) => readonly string[];
+/** Returns extra parts for the line, given the remaining time of the computation (0 if unknown). */
+type ExtraParts = (secondsToGo: number) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
-	/** Smooths the remaining time of the present test. */
-	let estimate = { of: "", time: new RemainingTime() };
-	let quietUntil = now() + FIRST_LINE_MS;
+	/** Smooths the remaining time. It starts afresh for each computation, which the label identifies. */
+	let estimate = { label: "", smoother: new RemainingTime() };
+	let nextLineAt = now() + FIRST_LINE_DELAY_MS;
 	let isDrawn = false;
-	/** The last line that said from which save a test continues. */
-	let resumed = "";
+	let lastResumeMessage = "";
 
-	const clear = (): void => {
-		if (isDrawn) stream.write("\r\u001B[K");
-		isDrawn = false;
-	};
-	const say = (line: string): void => {
-		clear();
-		stream.write(`${line}\n`);
-	};
-	const secondsToGo = (progress: TestProgress): number => {
-		const { iteration, iterations, msPerIteration } = progress;
-		if (estimate.of !== subject(progress)) estimate = { of: subject(progress), time: new RemainingTime() };
-		return estimate.time.update(now() / 1_000, (Math.max(0, iterations - iteration) * msPerIteration) / 1_000);
-	};
-	const sayResumed = (progress: TestProgress): void => {
-		const { iterations, resumedAt } = progress;
-		const what = `${subject(progress)} continues from iteration ${resumedAt} of ${iterations} (${percentOf(resumedAt, iterations)})`;
-		if (resumedAt === 0 || what === resumed) return;
-		resumed = what;
-		say(what);
-	};
-	const show = (progress: FactorProgress, more: FurtherFacts = () => []): void => {
-		if (progress.kind !== "TF") sayResumed(progress);
-		const line = (): string => {
-			if (progress.kind !== "TF") return describe(progress, secondsToGo(progress), more);
-			const { exponent, done, bits } = progress;
-			return [`M${exponent}: ${(100 * done).toFixed(2)} % of the candidates below 2^${bits.toFixed(1)}`, ...more(0)].join(", ");
-		};
+	function show(progress: FactorProgress, extra: ExtraParts = () => []): void {
+		if (progress.kind !== "TF" && progress.resumedAt > 0) logResumeOnce(progress);
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
 			// Some terminals, such as serial lines, report a width of 0.
-			stream.write(`\r\u001B[K${cutAtComma(line(), (stream.columns || 80) - 1)}`);
+			stream.write(CLEAR_LINE + cutAtComma(format(progress, extra), (stream.columns || 80) - 1));
 			isDrawn = true;
-		} else if (now() >= quietUntil) {
-			quietUntil = now() + LINE_EVERY_MS;
-			stream.write(`${line()}\n`);
+		} else if (now() >= nextLineAt) {
+			nextLineAt = now() + LINE_INTERVAL_MS;
+			stream.write(`${format(progress, extra)}\n`);
 		}
-	};
-	return { show, say, clear };
+	}
+
+	function clear(): void {
+		if (isDrawn) stream.write(CLEAR_LINE);
+		isDrawn = false;
+	}
+
+	/** Prints a message on a line of its own. */
+	function log(message: string): void {
+		clear();
+		stream.write(`${message}\n`);
+	}
+
+	function logResumeOnce(progress: TestProgress): void {
+		const { iterations, resumedAt } = progress;
+		const message = `${labelOf(progress)} continues from iteration ${resumedAt} of ${iterations} (${percent(resumedAt, iterations)})`;
+		if (message !== lastResumeMessage) log(message);
+		lastResumeMessage = message;
+	}
+
+	/** The most important parts come first, because the line may be cut. */
+	function format(progress: FactorProgress, extra: ExtraParts): string {
+		if (progress.kind === "TF")
+			return [
+				`M${progress.exponent}: ${percent(progress.done, 1)} of the candidates below 2^${progress.bits.toFixed(1)}`,
+				...extra(0),
+			].join(", ");
+		const { iteration, iterations, msPerIteration, roundOff, transformLength, errors, isConfirmation } = progress;
+		const label = labelOf(progress);
+		if (estimate.label !== label) estimate = { label, smoother: new RemainingTime() };
+		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));
+		return [
+			`${label}${isConfirmation ? "," : ""} ${percent(iteration, iterations)}`,
+			`${duration(secondsToGo)} to go`,
+			...extra(secondsToGo),
+			`${msPerIteration >= 100 ? msPerIteration.toFixed(0) : msPerIteration.toPrecision(3)} ms each`,
+			`iteration ${iteration} of ${iterations}`,
+			plural(errors, "error"),
+			...(transformLength > 0 ? [`round-off ${roundOff.toFixed(3)}`, `length ${transformLength}`] : []),
+		].join(", ");
+	}
+
+	return { show, log, clear };
 }
 
-/** Shortens a line at a comma or, if there is none, at a space, so that it never ends with a part of a number. */
+export function remainingSeconds({ iteration, iterations, msPerIteration }: TestProgress): number {
+	return (Math.max(0, iterations - iteration) * msPerIteration) / 1_000;
+}
+
+/** Shortens a line at a comma or, failing that, at a space, so that it never ends in the middle of a number. */
 function cutAtComma(line: string, columns: number): string {
-	const end = [",", " "].map((gap) => line.lastIndexOf(gap, columns)).find((place) => place > 0);
+	const end = [",", " "].map((separator) => line.lastIndexOf(separator, columns)).find((index) => index > 0);
 	return line.length <= columns ? line : line.slice(0, end ?? 0);
 }
 
-function subject({ exponent, kind, isConfirmation }: TestProgress): string {
-	return `M${exponent} ${kind}${isConfirmation === true ? ", second run to confirm the prime" : ""}`;
+function labelOf({ exponent, kind, isConfirmation }: TestProgress): string {
+	return `M${exponent} ${kind}${isConfirmation ? ", second run to confirm the prime" : ""}`;
 }
 
-/** The most important facts come first, because the line may be cut. */
-function describe(progress: TestProgress, secondsToGo: number, more: FurtherFacts): string {
-	const { iteration, iterations, msPerIteration, roundOff, transformLength, errors } = progress;
-	const transform = transformLength > 0 ? `, round-off ${roundOff.toFixed(3)}, length ${transformLength}` : "";
-	const milliseconds = msPerIteration >= 100 ? msPerIteration.toFixed(0) : msPerIteration.toPrecision(3);
-	const time = [`${duration(secondsToGo)} to go`, ...more(secondsToGo), `${milliseconds} ms each`].join(", ");
-	const place = `${percentOf(iteration, iterations)}, ${time}, iteration ${iteration} of ${iterations}`;
-	const separator = progress.isConfirmation === true ? ", " : " ";
-	return `${subject(progress)}${separator}${place}, ${errors} ${errors === 1 ? "error" : "errors"}${transform}`;
-}
-
-function percentOf(iteration: number, iterations: number): string {
-	return `${((100 * iteration) / iterations).toFixed(2)} %`;
+function percent(part: number, whole: number): string {
+	return `${((100 * part) / whole).toFixed(2)} %`;
 }

@@ -1,4 +1,5 @@
 // The command results: prints the results in a node's database as GIMPS JSON lines. It can be used while the node is running.
+// Results are stored in batches, each signed with the key of the node that published it. By default only those of trusted keys are printed.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -39,8 +40,8 @@ export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
 	handler: async (config, argv) => {
 		checkRange(config);
 		// The port has a default, so only the command line shows whether the user gave one.
-		const isNamed = "port" in argv || config.id !== null;
-		await print(config, folderOf(config, isNamed));
+		const isNodeSpecified = "port" in argv || config.id !== null;
+		await print(config, findDatabaseFolder(config, isNodeSpecified));
 	},
 });
 
@@ -49,17 +50,17 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 	const range = { from, ...(to === null ? {} : { to }), ...(config.mine ? { key: readPublicKey(folder) } : {}) };
 	const reader = new LedgerReader(folder);
 	try {
-		const whyLeftOut = config.all || config.mine ? () => null : untrustedReasons(reader, folder);
-		const { batches, doubleChecked, leftOut } = overview(reader, range, whyLeftOut);
-		const reasons = [...leftOut].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
+		const exclusionReason = config.all || config.mine ? () => null : excludeUntrusted(reader, folder);
+		const { batches, repeatedExponents, excluded } = scan(reader, range, exclusionReason);
+		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
 		if (reasons.length > 0) process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		let printed = 0;
-		// A batch is a signed batch of results. Batches that were added after overview() are not printed.
+		// Batches that the node has added since scan() are not printed.
 		for (const batch of reader.batches(range).take(batches)) {
-			if (whyLeftOut(batch.key) !== null) continue;
+			if (exclusionReason(batch.key) !== null) continue;
 			for (const record of recordsIn(batch, range)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
-				const line = doubleChecked.has(record.exponent) ? { ...result, key: shortKey(batch.key) } : result;
+				const line = repeatedExponents.has(record.exponent) ? { ...result, key: shortKey(batch.key) } : result;
 				printed++;
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
@@ -71,10 +72,10 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 }
 
 /** Returns why the results of a key are left out, or null if they are printed. */
-type WhyLeftOut = (key: string) => string | null;
+type ExclusionReason = (key: string) => string | null;
 
 /** Leaves out the results of all keys that the node does not trust. */
-function untrustedReasons(reader: LedgerReader, folder: string): WhyLeftOut {
+function excludeUntrusted(reader: LedgerReader, folder: string): ExclusionReason {
 	const { standing, forks } = reader.values();
 	const trusted = new Set(standing.known).add(readPublicKey(folder));
 	const rejected = new Set(standing.wrong);
@@ -86,41 +87,40 @@ function untrustedReasons(reader: LedgerReader, folder: string): WhyLeftOut {
 	};
 }
 
-/** Returns the folder of the node's database. isNamed: whether the user gave a port or an id; otherwise the only node in the data folder is used. */
-function folderOf({ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>, isNamed: boolean): string {
+/** If the user gave neither a port nor an id, and the data folder has only one node, that node is used. */
+function findDatabaseFolder({ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>, isNodeSpecified: boolean): string {
 	if (existsSync(databasePath(dataDir))) return dataDir;
 	const folder = join(dataDir, `node-${id ?? port}`);
 	if (existsSync(databasePath(folder))) return folder;
 	const names = attempt(() => readdirSync(dataDir), []).filter((name) => name.startsWith("node-"));
-	const [only, ...more] = names.map((name) => join(dataDir, name)).filter((one) => existsSync(databasePath(one)));
-	if (!isNamed && only !== undefined && more.length === 0) return only;
+	const [only, ...others] = names.map((name) => join(dataDir, name)).filter((path) => existsSync(databasePath(path)));
+	if (!isNodeSpecified && only !== undefined && others.length === 0) return only;
 	throw new CommandError(`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`);
 }
 
-/** Returns the number of batches, the exponents for which several results are printed, and the numbers of results that are left out, by reason. */
-function overview(reader: LedgerReader, range: BatchRange, whyLeftOut: WhyLeftOut) {
+/** The first pass. Counts the batches and, for each reason, the results that are left out, and finds the exponents that have several results. */
+function scan(reader: LedgerReader, range: BatchRange, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
-	const doubleChecked = new Set<number>();
-	const leftOut = new Map<string, { records: number; readonly keys: Set<string> }>();
+	const repeatedExponents = new Set<number>();
+	const excluded = new Map<string, { records: number; readonly keys: Set<string> }>();
 	let batches = 0;
 	for (const batch of reader.batches(range)) {
 		batches++;
 		const records = recordsIn(batch, range);
-		const reason = whyLeftOut(batch.key);
+		const reason = exclusionReason(batch.key);
 		if (reason === null) {
-			for (const { exponent } of records) (seen.has(exponent) ? doubleChecked : seen).add(exponent);
+			for (const { exponent } of records) (seen.has(exponent) ? repeatedExponents : seen).add(exponent);
 		} else if (records.length > 0) {
-			const each = leftOut.get(reason) ?? { records: 0, keys: new Set() };
-			leftOut.set(reason, { records: each.records + records.length, keys: each.keys.add(batch.key) });
+			const total = excluded.get(reason) ?? { records: 0, keys: new Set() };
+			excluded.set(reason, { records: total.records + records.length, keys: total.keys.add(batch.key) });
 		}
 	}
-	return { batches, doubleChecked, leftOut };
+	return { batches, repeatedExponents, excluded };
 }
 
-/** Returns the results in a batch that belong to the range. For --mine, those that others computed are left out: imported factors and checked proofs. */
+/** Returns the results in a batch that belong to the range. With a key (--mine), imported factors and verified proofs are left out: others computed them. */
 function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange) {
-	const isByOthers = (record: ResultRecord): boolean => (record.kind === "factor" ? record.isListed : record.isByProof) === true;
-	return recordsOf(batch).filter(
-		(record) => record.exponent >= from && record.exponent <= to && (key === undefined || !isByOthers(record)),
-	);
+	const isComputedByOthers = (record: ResultRecord): boolean => (record.kind === "factor" ? record.isListed : record.isByProof) === true;
+	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);
+	return key === undefined ? inRange : inRange.filter((record) => !isComputedByOthers(record));
 }

@@ -1,4 +1,5 @@
-// The command run: one node in the foreground. SIGINT and SIGTERM shut it down cleanly, and so does the end of a cluster that started it.
+// The command run: runs one node (daemon/daemon.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
+// cleanly. A cluster starts each of its nodes with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import type { Daemon } from "../daemon/daemon.ts";
@@ -6,10 +7,10 @@ import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
 import type { ConditionerMessage, HeldReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { LedgerError } from "../storage/ledger.ts";
-import { prettyLines } from "./terminal/event-log.ts";
-import { createPaint, lookOf } from "./terminal/look.ts";
-import { asTyped, defineCommand, giveFirstPort } from "./command.ts";
-import { CommandError, endQuietly, onEndSignal } from "./endings.ts";
+import { createLogFormatter } from "./terminal/log-sentences.ts";
+import { createPaint, chooseStyle } from "./terminal/style.ts";
+import { asTyped, defineCommand, suggestBasePort } from "./command.ts";
+import { CommandError, exitOnOutputError, onEndSignal } from "./endings.ts";
 
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
@@ -20,72 +21,71 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 			.example("$0 --port 5002 --peers 5001", "a second node on the same machine")
 			.example("$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7", "a node on a LAN, where each needs its own id")
 			.example("$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"),
-	handler: async (config) => {
-		checkNode(config);
-		const { respond: file } = config;
-		const respond = file === null ? undefined : await import("../daemon/respond-file.ts").then(({ readRespond }) => readRespond(file));
-		// These modules are loaded only here, because loading them would delay all other commands.
-		const [{ startDaemon }, { openLog }] = await Promise.all([import("../daemon/daemon.ts"), import("../daemon/reports/log.ts")]);
-		process.stdout.off("error", endQuietly);
-		const look = lookOf(config["log-format"], { isTerminal: process.stdout.isTTY });
-		const show = look === "json" ? undefined : prettyLines(createPaint(look === "coloured"));
-		const { end, ...log } = openLog({ node: config.id ?? config.port, level: config["log-level"], show });
-		const start = (): Promise<Daemon> => startDaemon(config, { ...log, respond });
-		let starting = start();
-		let isStopping = false;
-		const stop = async (daemon: Daemon): Promise<void> => {
-			isStopping = true;
-			await daemon.stop();
-			await end();
-			process.exit(0);
-		};
-		// Signals that arrive while the node is still starting also shut it down cleanly.
-		onEndSignal(() => void starting.then(stop, () => {}));
-		/** Waits for the end of the search. If the node can no longer use its key, it is restarted with a new one. */
-		const watch = async (daemon: Daemon): Promise<void> => {
-			if (config["exit-when-done"]) void daemon.done().then(() => stop(daemon));
-			await daemon.keySpent();
-			if (isStopping) return;
-			await daemon.stop();
-			starting = start();
-			await watch(await starting);
-		};
-		const first = await starting.catch((error: NodeJS.ErrnoException) => {
-			throw new CommandError(explainStart(error, config));
-		});
-		// Only a cluster sends messages to this process; other parents just keep the channel open.
-		if (process.connected)
-			process.on("message", (message: ConditionerMessage | CheckAnswer) => {
-				void starting.then(
-					(daemon) => daemon.handleClusterMessage(message, report),
-					() => {},
-				);
-			});
-		// Under a flood of messages V8 would let the heap grow to three times its live size. This is set after the start, which it would slow down.
-		setFlagsFromString("--memory-saver-mode");
-		report({ type: "ready" });
-		void watch(first).catch(async (error: NodeJS.ErrnoException) => {
-			process.stderr.write(`gimps-node: ${explainStart(error, config)}\n`);
-			await end();
-			process.exit(1);
-		});
-	},
+	handler: runNode,
 });
 
-/** The message of a node to its cluster that it listens. */
+async function runNode(config: NodeConfig): Promise<void> {
+	checkNode(config);
+	// These modules are imported only here, because loading them would delay all other commands.
+	const respond = config.respond === null ? undefined : await (await import("../daemon/respond-file.ts")).readRespond(config.respond);
+	const [{ startDaemon }, { openLog }] = await Promise.all([import("../daemon/daemon.ts"), import("../daemon/reports/log.ts")]);
+	// A node keeps running if nobody reads its log.
+	process.stdout.off("error", exitOnOutputError);
+	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
+	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
+	const { end: closeLog, ...log } = openLog({ node: config.id ?? config.port, level: config["log-level"], show });
+
+	let starting = startDaemon(config, { ...log, respond });
+	let isStopping = false;
+	/** Signals and messages that arrive while the node is starting wait for it. If the start fails, they are dropped. */
+	const whenStarted = (action: (daemon: Daemon) => unknown): void => void starting.then(action, () => {});
+	const stop = async (daemon: Daemon): Promise<void> => {
+		isStopping = true;
+		await daemon.stop();
+		await closeLog();
+		process.exit(0);
+	};
+	/** Handles --exit-when-done. If the node can no longer sign with its key, restarts it, which gives it a new key. */
+	const supervise = async (daemon: Daemon): Promise<void> => {
+		if (config["exit-when-done"]) void daemon.done().then(() => stop(daemon));
+		await daemon.keySpent();
+		if (isStopping) return;
+		await daemon.stop();
+		starting = startDaemon(config, { ...log, respond });
+		await supervise(await starting);
+	};
+
+	onEndSignal(() => whenStarted(stop));
+	const first = await starting.catch((error: NodeJS.ErrnoException) => {
+		throw new CommandError(explainStartError(error, config));
+	});
+	// Only a cluster sends messages to this process; other parents just keep the channel open.
+	const onMessage = (message: ConditionerMessage | CheckAnswer): void =>
+		whenStarted((daemon) => daemon.handleClusterMessage(message, sendToCluster));
+	if (process.connected) process.on("message", onMessage);
+	// Under a flood of messages V8 would let the heap grow to three times its live size. The flag is set this late because it would slow the start.
+	setFlagsFromString("--memory-saver-mode");
+	sendToCluster({ type: "ready" });
+	void supervise(first).catch(async (error: NodeJS.ErrnoException) => {
+		process.stderr.write(`gimps-node: ${explainStartError(error, config)}\n`);
+		await closeLog();
+		process.exit(1);
+	});
+}
+
+/** Tells the cluster that the node is listening. */
 export interface StartReport {
 	readonly type: "ready";
 }
 
-/** Sends a message to the cluster that started this node, if there is one. */
-function report(message: StartReport | HeldReport | CheckRequest): void {
+function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
 	if (process.connected) process.send?.(message);
 }
 
 /** An environment variable that a cluster sets for its nodes. */
 export const IN_CLUSTER = "GIMPS_CLUSTER";
 
-/** What the user can do, by the option with the wrong value. A cluster chooses some of these options for its nodes, so there it is enough to start it again. */
+/** The remedy for each option with an unusable value. A cluster chooses most of these values itself, so its users get different advice. */
 function remediesFor({ port }: NodeConfig) {
 	const remedies = {
 		port: "give another with --port",
@@ -93,16 +93,16 @@ function remediesFor({ port }: NodeConfig) {
 		visitors: "give another with --visitors",
 		host: "check --host",
 		"http-host": "check --http-host",
-		"data-dir": "give this node a --port of its own, and with it a folder",
+		"data-dir": "give this node another --port, which also gives it its own folder",
 	};
 	if (process.env[IN_CLUSTER] === undefined) return remedies;
-	const again = "start the cluster again";
-	const another = `give another folder with ${asTyped("--data-dir FOLDER")}`;
-	return { ...remedies, port: giveFirstPort(port), http: again, host: again, "http-host": again, "data-dir": another };
+	const restart = "start the cluster again";
+	const anotherFolder = `give another folder with ${asTyped("--data-dir FOLDER")}`;
+	return { ...remedies, port: suggestBasePort(port), http: restart, host: restart, "http-host": restart, "data-dir": anotherFolder };
 }
 
-/** Explains an error of the operating system or of the database. Throws any other error again: it is a bug, and its stack trace is needed. */
-function explainStart(error: NodeJS.ErrnoException, config: NodeConfig): string {
+/** Explains an error of the operating system or of the database. Rethrows any other error: it is a bug, and its stack trace is needed. */
+function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): string {
 	const { name, code, syscall, message } = error;
 	const remedies = remediesFor(config);
 	if (error instanceof LedgerError && error.code === "in-use") return `${message}: stop that process first, or ${remedies["data-dir"]}`;
@@ -111,9 +111,9 @@ function explainStart(error: NodeJS.ErrnoException, config: NodeConfig): string 
 	if (code === undefined || syscall === undefined) throw error;
 	if (syscall === "listen" || syscall === "bind") {
 		const port = "port" in error ? Number(error.port) : config.port;
-		const option = (["port", "visitors"] as const).find((one) => config[one] === port) ?? "http";
+		const option = (["port", "visitors"] as const).find((key) => config[key] === port) ?? "http";
 		const host = option === "http" ? "http-host" : "host";
-		if (code === "EADDRINUSE") return `port ${port} is in use: stop what listens there, or ${remedies[option]}`;
+		if (code === "EADDRINUSE") return `port ${port} is in use: stop the program that uses it, or ${remedies[option]}`;
 		if (code === "EACCES") return `this user may not use port ${port}: ${remedies[option]}, 1024 or higher`;
 		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") return `this machine has no address ${config[host]}: ${remedies[host]}`;
 	}

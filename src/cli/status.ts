@@ -1,27 +1,32 @@
-// The command status: shows running nodes as a table or as JSON, and the progress of `gimps-node work`. The table also shows nodes of older releases and of
-// other programs, with "?" for values that they do not report.
+// The command status: asks running nodes for their state over HTTP, and prints it as a table or as JSON. Values that a node does not report, because it is
+// an older release or another program, are shown as "?". For a folder of `gimps-node work`, it prints the progress there instead (work/folder-report.ts).
 import { setTimeout as sleep } from "node:timers/promises";
 import stringWidth from "string-width";
-import { STATUS_OPTIONS } from "../config/options.ts";
+import { optionGroup } from "../config/reading.ts";
+import { httpRoot } from "../config/values.ts";
 import { readState, type ShownSearch, type ShownState } from "../http/reading.ts";
-import { duration } from "./terminal/duration.ts";
-import { canDraw, isInForeground, sanitize } from "./terminal/look.ts";
-import { fit, openScreen, pad } from "./terminal/screen.ts";
-import { defineCommand, readFileArgument } from "./command.ts";
+import { duration } from "./terminal/format.ts";
+import { canUseFullScreen, sanitize } from "./terminal/style.ts";
+import { truncate, openScreen, pad } from "./terminal/screen.ts";
+import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
 import { CommandError, onEndSignal } from "./endings.ts";
 import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 
 /** Longer than a dashboard waits for a node that does not answer, so that the other nodes are still shown. */
 const ANSWER_TIMEOUT_MS = 8_000;
+const WATCH_INTERVAL_MS = 2_000;
 
-const WATCH_EVERY_MS = 2_000;
-
-const HEAD = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
+/** "frontier" is the lowest exponent without a result, and "twice" the share of the node's tests that were double checks. */
+const COLUMNS = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
 /** If the table is wider than the terminal, these columns are left out one by one, in this order. */
-const LEAST_IMPORTANT_FIRST = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];
+const OPTIONAL_COLUMNS = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];
 const GAP = "  ";
-const NAME_COLUMNS = 24;
+const MAX_NAME_WIDTH = 24;
 const UNKNOWN = "?";
+
+const STATUS_OPTIONS = optionGroup("Status:", {
+	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: httpRoot },
+});
 
 export const statusCommand = defineCommand(STATUS_OPTIONS, {
 	command: "status [address]",
@@ -32,75 +37,74 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
 			.option("dir", {
 				type: "string",
-				coerce: readFileArgument,
-				describe: "show the progress of gimps-node work in this folder instead; default: the current folder, if it is used for that",
+				coerce: parseFileArgument,
+				describe: "show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
 			})
-			.option("json", { type: "boolean", default: false, describe: "print JSON, one line for each node" })
-			.option("watch", { type: "boolean", default: false, describe: "update the output every 2 seconds, until Ctrl-C" })
+			.option("json", switchOption("print JSON, one line for each node"))
+			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
 			.example("$0 status", "show the nodes that `npm start` runs")
 			.example("$0 status --http 8081 --json", "show a node that was started with --http 8081")
 			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
 			.example("$0 status lab7:8080", "show a node on another computer"),
 	handler: async ({ http: root }, argv) => {
-		// Without --dir and an address, the current folder is shown if it is used for work, and below it the nodes, if any run.
+		// Without --dir or an address, the work in the current folder is shown if there is any, followed by any running nodes.
 		const isFolderGuessed = argv.dir === undefined && argv["http"] === undefined && isWorkFolder(".");
 		const dir = isFolderGuessed ? "." : argv.dir;
 		if (dir !== undefined) checkFolder(dir);
-		const show = async (columns: number): Promise<string> => {
-			if (dir === undefined) return reportOf(root, argv.json, columns);
-			const nodes = isFolderGuessed ? await reportOf(root, argv.json, columns).catch(textIfUnanswered("")) : "";
+		const render = async (maxWidth: number): Promise<string> => {
+			if (dir === undefined) return nodesReport(root, argv.json, maxWidth);
+			const nodes = isFolderGuessed ? await nodesReport(root, argv.json, maxWidth).catch(fallBackTo("")) : "";
 			return workReport(dir, argv.json) + nodes;
 		};
-		if (argv.watch) await watch(show);
-		else process.stdout.write(await show(process.stdout.columns || Number.POSITIVE_INFINITY));
+		if (argv.watch) await watch(render);
+		else process.stdout.write(await render(process.stdout.columns || Number.POSITIVE_INFINITY));
 	},
 });
 
-/** Handles the error of a report for which no node answers: this text is shown instead, or the message. Other errors are bugs, and are thrown again. */
-function textIfUnanswered(text?: string): (error: unknown) => string {
+/** Returns a handler for catch(): if no node answers, the report is this text, or by default the error's message. Any other error is a bug. */
+function fallBackTo(text?: string): (error: unknown) => string {
 	return (error) => {
 		if (error instanceof CommandError) return text ?? `${error.message}\n`;
 		throw error;
 	};
 }
 
-async function reportOf(root: string, isJson: boolean, columns: number): Promise<string> {
-	const { states, silent } = await readStates(root);
+async function nodesReport(root: string, isJson: boolean, maxWidth: number): Promise<string> {
+	const { states, silent } = await fetchStates(root);
 	if (isJson) return states.map((state) => `${JSON.stringify(state)}\n`).join("");
-	return statusTable(states, columns) + silent.map((node) => `node ${node} does not answer\n`).join("");
+	return statusTable(states, maxWidth) + silent.map((node) => `node ${node} does not answer\n`).join("");
 }
 
-/** Prints the table again and again: in the same place on a terminal, one below the other elsewhere. Continues if no node answers, since that may change. */
-async function watch(show: (columns: number) => Promise<string>): Promise<never> {
-	const hasPicture = canDraw({ isTerminal: process.stdout.isTTY }) && isInForeground();
+/** Prints the report repeatedly: in place on a terminal, otherwise one after another. Keeps going if no node answers, since one may start later. */
+async function watch(render: (maxWidth: number) => Promise<string>): Promise<never> {
 	let text = "";
 	const draw = (): void => {
 		const lines = text.trimEnd().split("\n");
-		screen?.draw(lines.slice(0, screen.size.rows).map((line) => fit(line, screen.size.columns)));
+		screen?.draw(lines.slice(0, screen.size.rows).map((line) => truncate(line, screen.size.columns)));
 	};
-	const screen = hasPicture ? openScreen({ resized: draw, left: () => process.exit(0) }) : undefined;
+	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
 	onEndSignal(() => process.exit(0));
 	for (;;) {
-		text = await show(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(textIfUnanswered());
+		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(fallBackTo());
 		if (screen === undefined) process.stdout.write(text);
 		else draw();
-		await sleep(WATCH_EVERY_MS);
+		await sleep(WATCH_INTERVAL_MS);
 	}
 }
 
 /** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
-async function readStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
-	const own = await read<unknown>(`${root}/state`);
-	if (own !== null) return { states: [own], silent: [] };
-	const nodes = (await read<readonly { id: number | null; url: string }[]>(`${root}/nodes`)) ?? [];
-	const answers = await Promise.all(nodes.map(async ({ id }) => (id === null ? null : read<unknown>(`${root}/${id}/state`))));
+async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
+	const single = await fetchJson<unknown>(`${root}/state`);
+	if (single !== null) return { states: [single], silent: [] };
+	const nodes = (await fetchJson<readonly { id: number | null; url: string }[]>(`${root}/nodes`)) ?? [];
+	const answers = await Promise.all(nodes.map(async ({ id }) => (id === null ? null : fetchJson<unknown>(`${root}/${id}/state`))));
 	const states = answers.filter((state) => state !== null);
-	if (states.length === 0) throw new CommandError(`no node answers at ${root}: start one on its page, or restart the cluster`);
+	if (states.length === 0) throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 
 /** Returns the JSON at a URL, or null if the server has no such page. */
-async function read<T>(url: string): Promise<T | null> {
+async function fetchJson<T>(url: string): Promise<T | null> {
 	try {
 		const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
 		return response.ok ? ((await response.json()) as T) : null;
@@ -112,37 +116,37 @@ async function read<T>(url: string): Promise<T | null> {
 	}
 }
 
-/** Returns a row for each node, then the progress of the whole search. reports: what the nodes answered, which may be anything. */
-function statusTable(reports: readonly unknown[], columns: number): string {
+/** Returns a row for each node, followed by the progress of the whole search. reports: the nodes' answers, not yet validated. */
+function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const states = reports.map((state) => readState(state));
-	const rows = [HEAD, ...states.map(rowOf)].map((row) => row.map(sanitize));
-	const widths = HEAD.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
-	const shown = shownColumns(widths, columns);
+	const rows = [COLUMNS, ...states.map(rowOf)].map((row) => row.map(sanitize));
+	const widths = COLUMNS.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
+	const shown = columnsThatFit(widths, maxWidth);
 	const lines = rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
-	return [...lines, ...notes(states), ...links(states)].map((line) => `${line.trimEnd()}\n`).join("");
+	return [...lines, ...searchSummary(states), ...linkLines(states)].map((line) => `${line.trimEnd()}\n`).join("");
 }
 
-function shownColumns(widths: readonly number[], columns: number): number[] {
-	let shown = HEAD.map((_, column) => column);
+function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
+	let shown = COLUMNS.map((_, column) => column);
 	const width = (): number => shown.reduce((sum, column) => sum + widths[column]! + GAP.length, -GAP.length);
-	for (const name of LEAST_IMPORTANT_FIRST) if (width() > columns) shown = shown.filter((column) => HEAD[column] !== name);
+	for (const name of OPTIONAL_COLUMNS) if (width() > maxWidth) shown = shown.filter((column) => COLUMNS[column] !== name);
 	return shown;
 }
 
 function rowOf(state: ShownState): string[] {
 	const { search, reported } = state;
-	const known = (field: string, text: string | number | null): string => (reported.has(field) ? String(text) : UNKNOWN);
+	const ifReported = (field: string, text: string | number | null): string => (reported.has(field) ? String(text) : UNKNOWN);
 	return [
 		String(state.id),
-		fit(sanitize(state.name), NAME_COLUMNS),
-		known("awake", state.awake ? "awake" : "asleep"),
-		known("biggest_prime", `M${state.biggest_prime}`),
-		known("search.frontier", search.frontier ?? "all done"),
+		truncate(sanitize(state.name), MAX_NAME_WIDTH),
+		ifReported("awake", state.awake ? "awake" : "asleep"),
+		ifReported("biggest_prime", `M${state.biggest_prime}`),
+		ifReported("search.frontier", search.frontier ?? "all done"),
 		...testCells(state),
-		known("search.tests_per_second", search.tests_per_second),
-		known("search.share_done_twice", `${(100 * search.share_done_twice).toFixed(0)} %`),
-		known("peers", state.peers.size),
-		known("search.keys", keysOf(search)),
+		ifReported("search.tests_per_second", search.tests_per_second),
+		ifReported("search.share_done_twice", `${(100 * search.share_done_twice).toFixed(0)} %`),
+		ifReported("peers", state.peers.size),
+		ifReported("search.keys", keysOf(search)),
 	];
 }
 
@@ -157,12 +161,12 @@ function testCells({ reported, search: { testing, workers }, awake }: ShownState
 }
 
 function keysOf({ keys, standing }: ShownSearch): string {
-	// The confirmed results of the untrusted key that is closest to being trusted.
-	const nearest = Math.max(0, ...standing.map(({ confirmed = 0 }) => confirmed));
+	// Nodes sign their results, and a key is trusted once enough of its results are confirmed. "(2 of 3)" shows how far the best untrusted key has got.
+	const bestConfirmed = Math.max(0, ...standing.map(({ confirmed = 0 }) => confirmed));
 	const needed = standing.find(({ state }) => state === "stranger")?.confirmed_needed;
 	const parts = [
 		keys.known > 0 ? `${keys.known} trusted` : "",
-		keys.stranger > 0 ? `${keys.stranger} untrusted${needed === undefined ? "" : ` (${nearest} of ${needed})`}` : "",
+		keys.stranger > 0 ? `${keys.stranger} untrusted${needed === undefined ? "" : ` (${bestConfirmed} of ${needed})`}` : "",
 		keys.wrong > 0 ? `${keys.wrong} rejected` : "",
 		keys.forked > 0 ? `${keys.forked} forked` : "",
 	];
@@ -170,23 +174,23 @@ function keysOf({ keys, standing }: ShownSearch): string {
 }
 
 /** If the table has a single node, returns how each of its peers is reached. */
-function links([state, ...others]: readonly ShownState[]): string[] {
+function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
 	const shown = [...state.ways].map(([peer, { text, key }]) => `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`);
 	return ["links", ...shown].map(sanitize);
 }
 
 /** Returns the progress of the whole search, according to the node with the most results. */
-function notes(states: readonly ShownState[]): string[] {
-	const sharing = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
-	const [best] = sharing.toSorted((one, other) => other.search.records - one.search.records);
+function searchSummary(states: readonly ShownState[]): string[] {
+	const inSharedSearch = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
+	const [best] = inSharedSearch.toSorted((a, b) => b.search.records - a.search.records);
 	if (best === undefined) return [];
 	const { gaps, from, to, settled, listed } = best.search;
 	const shown = gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	return [
 		"",
-		`range    from ${from} ${to === null ? "without an end" : `to ${to}`}, according to node ${best.id}`,
+		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to node ${best.id}`,
 		`done     ${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
 		`gaps     ${shown.join(", ") || "none"}`,
 		...(listed === null ? [] : [`lists    ${listed}`]),

@@ -1,14 +1,15 @@
-// The command torture: tests whether this machine computes reliably. Prints a report on stdout and progress on stderr, and stores nothing.
+// The command torture: a stress test that checks whether this machine computes reliably. Prints a report on stdout and progress on stderr, and stores nothing.
 import { availableParallelism } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
-import { decimal, optionGroup, workerCount } from "../config/reading.ts";
+import { optionGroup } from "../config/reading.ts";
+import { decimal, workerCount } from "../config/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
-import { defineCommand } from "./command.ts";
+import { defineCommand, switchOption } from "./command.ts";
 import { CommandError, untilInterrupted } from "./endings.ts";
-import { duration } from "./terminal/duration.ts";
+import { duration, plural } from "./terminal/format.ts";
 
-const PROGRESS_EVERY_MS = 30_000;
+const PROGRESS_INTERVAL_MS = 30_000;
 
 const TORTURE_OPTIONS = optionGroup("Torture:", {
 	minutes: { help: "how many minutes to run", fallback: "60", read: decimal(Number.MIN_VALUE, 100_000, "a number of minutes above 0") },
@@ -21,22 +22,22 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 	describe: "Test whether this machine computes reliably",
 	builder: (yargs) =>
 		yargs
-			.option("json", { type: "boolean", default: false, describe: "print a JSON object instead of a table" })
+			.option("json", switchOption("print a JSON object instead of a table"))
 			.example("$0 torture", "test all cores for an hour")
 			.example("$0 torture --minutes 5 --workers 1", "test one core for five minutes"),
 	handler: async ({ minutes, workers, nice }, argv) => {
 		const totals = new TortureTotals();
 		const started = performance.now();
-		const say = (line: string): void => void process.stderr.write(`${line}\n`);
+		const log = (printRow: string): void => void process.stderr.write(`${printRow}\n`);
 		const progress = setInterval(() => {
 			const { squarings, errors, roundOff } = totals.all;
 			const time = `${duration((performance.now() - started) / 1000)} of ${duration(minutes * 60)}`;
-			say(`${time}, ${squarings} squarings, round-off ${roundOff.toFixed(3)}, errors: ${errors}`);
-		}, PROGRESS_EVERY_MS);
+			log(`${time}, ${squarings} squarings, round-off ${roundOff.toFixed(3)}, errors: ${errors}`);
+		}, PROGRESS_INTERVAL_MS);
 		let failure: string | undefined;
 		await untilInterrupted(async (signal) => {
-			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch((error: unknown) => {
-				failure = error instanceof Error ? error.message : String(error);
+			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch((error: Error) => {
+				failure = error.message;
 			});
 			signal.throwIfAborted();
 		}).finally(() => clearInterval(progress));
@@ -44,28 +45,29 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 		printReport(totals, { json: argv.json, seconds });
 		const { errors, squarings } = totals.all;
 		if (failure !== undefined) throw new CommandError(failure);
-		if (errors > 0) throw new CommandError(`${errors === 1 ? "1 error" : `${errors} errors`}: ${UNRELIABLE}`);
-		say(squarings === 0 ? "ended before the first result: run it for longer" : `no error in ${duration(seconds)}`);
+		if (errors > 0) throw new CommandError(`${plural(errors, "error")}: ${UNRELIABLE}`);
+		log(squarings === 0 ? "ended before the first result: run it for longer" : `no error in ${duration(seconds)}`);
 	},
 });
 
 interface Total {
+	/** The FFT lengths that were tested, in words. */
 	readonly lengths: Set<number>;
 	squarings: number;
-	/** The largest one. */
+	/** The largest rounding error. */
 	roundOff: number;
 	errors: number;
 }
 
-/** Adds up the measurements as they arrive, because a long run makes too many of them to keep. */
+/** Adds up the measurements as they arrive, overall and for each squaring kernel. A long run has too many to store. */
 export class TortureTotals {
 	readonly all = emptyTotal();
 	readonly kernels = new Map<string, Total>();
 
 	add({ kernel, length, squarings, roundOff, errors }: TortureRow): void {
-		const ofKernel = this.kernels.get(kernel) ?? emptyTotal();
-		this.kernels.set(kernel, ofKernel);
-		for (const total of [this.all, ofKernel]) {
+		const kernelTotal = this.kernels.get(kernel) ?? emptyTotal();
+		this.kernels.set(kernel, kernelTotal);
+		for (const total of [this.all, kernelTotal]) {
 			total.lengths.add(length);
 			total.squarings += squarings;
 			total.roundOff = Math.max(total.roundOff, roundOff);
@@ -79,16 +81,16 @@ function emptyTotal(): Total {
 }
 
 function printReport({ all, kernels }: TortureTotals, { json, seconds }: { readonly json: boolean; readonly seconds: number }): void {
-	const covered = [...kernels.keys()].toSorted().map((kernel) => {
+	const rows = [...kernels.keys()].toSorted().map((kernel) => {
 		const total = kernels.get(kernel)!;
 		return { kernel, ...total, lengths: [...total.lengths].toSorted((a, b) => a - b) };
 	});
-	if (json) return void process.stdout.write(`${JSON.stringify({ seconds, errors: all.errors, kernels: covered })}\n`);
-	const line = (...cells: readonly string[]): void =>
+	if (json) return void process.stdout.write(`${JSON.stringify({ seconds, errors: all.errors, kernels: rows })}\n`);
+	const printRow = (...cells: readonly string[]): void =>
 		void process.stdout.write(`${cells.map((cell, i) => (i === 0 ? cell.padEnd(12) : cell.padStart(16))).join(" ")}\n`);
-	line("kernel", "lengths", "words", "squarings", "round-off", "errors");
-	for (const { kernel, lengths, squarings, roundOff, errors } of covered) {
+	printRow("kernel", "lengths", "words", "squarings", "round-off", "errors");
+	for (const { kernel, lengths, squarings, roundOff, errors } of rows) {
 		const words = `${lengths[0] ?? 0} to ${lengths.at(-1) ?? 0}`;
-		line(kernel, String(lengths.length), words, String(squarings), roundOff.toFixed(3), String(errors));
+		printRow(kernel, String(lengths.length), words, String(squarings), roundOff.toFixed(3), String(errors));
 	}
 }

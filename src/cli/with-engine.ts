@@ -1,36 +1,38 @@
-// Runs one task on a compute engine, for the commands test, factor, certify and verify. The engine saves its work when the user presses Ctrl-C. The data
-// folder is locked while the engine runs, so that two processes never use the same save file.
+// Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The engine saves its state when the user presses Ctrl-C.
+// The data folder is locked while the engine runs, so that two processes never use the same save file.
 import { createEngine } from "../engine/create-engine.ts";
-import type { EngineOptions, Engine } from "../engine/engine.ts";
+import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
 import { LedgerError } from "../storage/ledger.ts";
 import { CommandError, untilInterrupted } from "./endings.ts";
 
-const SAVING = "saving, which can take minutes on a busy machine; press Ctrl-C again to end without waiting";
+const SLOW_SAVE_MESSAGE = "saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
 
-/** Returns undefined if the user interrupted the task and its state was saved. Rejects with EngineError if the engine cannot do the task. */
+export interface TaskOptions extends Omit<EngineOptions, "workers"> {
+	readonly workers?: number;
+	readonly dataDir: string;
+	/** The option that chooses the folder, for the error message if it is locked. Default: --data-dir. */
+	readonly folderOption?: string;
+	/** Set for tasks without save files, which need no lock. */
+	readonly isReadOnly?: true;
+}
+
+/** Returns undefined if the user interrupted the task. Rejects with EngineError if the engine cannot do it. */
 export async function withEngine<T>(
-	options: Omit<EngineOptions, "workers"> & {
-		readonly workers?: number;
-		readonly dataDir: string;
-		readonly folderOption?: string;
-		/** For tasks without save files: the data folder is not locked. */
-		readonly onlyReads?: true;
-	},
-	ask: (engine: Engine, signal: AbortSignal) => Promise<T>,
+	options: TaskOptions,
+	task: (engine: Engine, signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-	const lock = options.onlyReads ? undefined : lockData(options);
+	const lock = options.isReadOnly ? undefined : lockDataDir(options);
 	const engine = await createEngine({ workers: 1, ...options });
 	try {
-		return await untilInterrupted((signal) => ask(engine, signal), SAVING);
+		return await untilInterrupted((signal) => task(engine, signal), SLOW_SAVE_MESSAGE);
 	} finally {
 		await engine.close();
 		lock?.release();
 	}
 }
 
-/** folderOption: the option with which the user can choose another folder. */
-function lockData({ dataDir, folderOption = "--data-dir" }: { readonly dataDir: string; readonly folderOption?: string }): FolderLock {
+function lockDataDir({ dataDir, folderOption = "--data-dir" }: TaskOptions): FolderLock {
 	try {
 		return lockFolder(dataDir);
 	} catch (error) {

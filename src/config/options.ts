@@ -1,214 +1,161 @@
-// The tables of options of a node, a cluster and a dashboard: for each option its help, its default and how its text is read. Also the checks of
-// options that must fit one another.
+// The options of the commands run and cluster. For each option, a table gives the help text, the default (`fallback`) and the parser (`read`); the types
+// NodeConfig and ClusterConfig are derived from these tables. The functions at the end reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
-import * as text from "./reading.ts";
-import { type Config, flagOption, optionGroup, type Options, UsageError } from "./reading.ts";
+import * as parse from "./values.ts";
+import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
 import { KERNEL_CHOICES } from "../engine/limits.ts";
 import { EVICT_EVERY_MS, GENERATE_EVERY_MS, VALID_TTL_MAX, PING_EVERY_MS, PRIME_TTL, STALE_AFTER_MS } from "../protocol/base/limits.ts";
 import { DIALLED_LINKS } from "../protocol/limits.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { DOUBLE_CHECK_SHARE } from "../search/limits.ts";
-import { LOG_FORMATS } from "../cli/terminal/look.ts";
+import { LOG_FORMATS } from "../cli/terminal/style.ts";
 import { DEFAULT_LIMITS, LINK_LIMIT } from "../net/limits.ts";
 
-const { lineLimitBytes: lineBytes, linkQueueLimitBytes: queueBytes, linksKeptForDials } = DEFAULT_LIMITS;
+const { lineLimitBytes, linkQueueLimitBytes, linksKeptForDials } = DEFAULT_LIMITS;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;
+/** The network that --join without a name joins. */
+export const PUBLIC_NETWORK = "public";
+export const CLUSTER_NODES_MAX = 64;
+/** With --searchers, the nodes that do not search start at least this far above --base-port, which leaves ports in between for users' own nodes. */
+const LISTENER_PORT_OFFSET = 10;
+/** The options that the help shows first. */
+const COMMON_OPTIONS = "nodes base-port port peers host advertise join name workers from to exit-when-done http data-dir log-level config";
 
-const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`, read: text.oneOf(LOG_FORMATS) };
-
-function inKib(bytes: number): string {
-	return String(bytes / 1_024);
-}
+const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`, read: parse.oneOf(LOG_FORMATS) };
+const visitors = { help: "port of a page that lets browsers on your network join as nodes; default: off", read: parse.port };
+const linkCount = parse.integer(0, linksKeptForDials);
+const nodeCount = parse.integer(0, CLUSTER_NODES_MAX);
 
 /** Options that a cluster passes on to each of its nodes. */
 export const SHARED_OPTIONS = {
-	// Search
 	workers: {
-		help: "compute processes: a number, or all for one per core; with 0 the node does not search",
+		help: "compute processes, or all for one per core; with 0 the node does not search",
 		fallback: "1",
-		read: text.workerCount(0),
+		read: parse.workerCount(0),
 	},
-	threads: { help: "threads for each test", fallback: "1", read: text.integer(1, Math.max(availableParallelism(), 64)) },
-	kernel: { help: `squaring kernel to use: ${KERNEL_CHOICES.join(", ")}`, fallback: "auto", read: text.oneOf(KERNEL_CHOICES) },
+	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },
+	kernel: { help: `squaring kernel to use: ${KERNEL_CHOICES.join(", ")}`, fallback: "auto", read: parse.oneOf(KERNEL_CHOICES) },
 	memory: {
-		help: "memory for stage 2 of P-1, in MiB; 0 leaves stage 2 out; default: a quarter of this machine's memory",
-		read: text.integer(0, 16_777_216),
+		help: "memory for stage 2 of P-1, in MiB; 0 skips stage 2; default: a quarter of this machine's memory",
+		read: parse.integer(0, 16_777_216),
 	},
-	nice: { help: "priority of the compute processes, from 0 (normal) to 19 (lowest)", fallback: "19", read: text.integer(0, 19) },
+	nice: { help: "priority of the compute processes, from 0 (normal) to 19 (lowest)", fallback: "19", read: parse.integer(0, 19) },
 	throttle: {
-		help: "percent of the time that the compute processes work; a lower value keeps a laptop cool",
+		help: "percentage of the time spent computing; lower it to keep a laptop cool",
 		fallback: "100",
-		read: text.integer(1, 100),
+		read: parse.integer(1, 100),
 	},
 	search: {
-		help: "shared: nodes divide the exponents among them; alone: this node searches by itself",
+		help: "shared: nodes divide the exponents among them; alone: this node searches on its own",
 		fallback: "shared",
-		read: text.oneOf(["shared", "alone"] as const),
+		read: parse.oneOf(["shared", "alone"] as const),
 	},
-	from: { help: "lowest exponent to search", fallback: "2", read: text.integer(2, LARGEST_EXPONENT) },
-	to: { help: "highest exponent to search; default: no limit", read: text.integer(3, LARGEST_EXPONENT) },
+	from: { help: "lowest exponent to search", fallback: "2", read: parse.integer(2, LARGEST_EXPONENT) },
+	to: { help: "highest exponent to search; default: no limit", read: parse.integer(3, LARGEST_EXPONENT) },
 	kind: {
 		help: "test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll",
 		fallback: "auto",
-		read: text.oneOf(["auto", "ll", "prp"] as const),
+		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
-	"prove-above": { help: "seconds; a PRP test that takes longer also makes a proof", fallback: "60", read: text.integer(0, 1e9) },
-	"proof-disk": { help: "most disk space for proofs, in GiB", fallback: "10", read: text.gib },
+	"prove-above": {
+		help: "make a proof for PRP tests that take longer than this many seconds",
+		fallback: "60",
+		read: parse.integer(0, 1e9),
+	},
+	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
 	"double-check": {
 		help: "share of other nodes' results that this node tests again, from 0 to 1",
 		fallback: String(DOUBLE_CHECK_SHARE),
-		read: text.share,
+		read: parse.share,
 	},
-	"exit-when-done": flagOption("end when every exponent up to --to has a result and the peers have received it"),
-	// Protocol
+	"exit-when-done": flagOption("exit when every exponent up to --to has a result and the peers have received it"),
 	"generate-every": {
-		help: `seconds of rest between two searches for a prime; default: ${GENERATE_EVERY_MS / 1_000}, or 0 with --exit-when-done`,
-		// 0: the node searches again at once.
-		read: (seconds: string) => (seconds === "0" ? 0 : text.seconds(seconds)),
+		help: `seconds between two searches for a prime; default: ${GENERATE_EVERY_MS / 1_000}, or 0 with --exit-when-done`,
+		// parse.seconds() refuses 0, which here means that the next search starts at once.
+		read: (seconds: string) => (seconds === "0" ? 0 : parse.seconds(seconds)),
 	},
-	"ping-every": period("seconds between two PINGs to each peer", PING_EVERY_MS),
-	"evict-every": period("seconds between two checks for silent peers", EVICT_EVERY_MS),
-	"stale-after": period("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
+	"ping-every": secondsOption("seconds between two PINGs to each peer", PING_EVERY_MS),
+	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_EVERY_MS),
+	"stale-after": secondsOption("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
 	"prime-ttl": {
 		help: "how many times a PRIME of this node may be forwarded",
 		fallback: String(PRIME_TTL),
-		read: text.integer(0, VALID_TTL_MAX),
+		read: parse.integer(0, VALID_TTL_MAX),
 	},
-	// Network
-	"network-key": {
-		help: "key file of a private network, made by gimps-node key; nodes without it cannot connect",
-		read: text.networkKey,
-	},
-	// Limits
-	"max-links": { help: "most connections to peers", fallback: String(LINK_LIMIT), read: text.integer(1, 65_535) },
-	"max-line-kib": { help: "longest line accepted from a peer, in KiB", fallback: inKib(lineBytes), read: text.integer(1, 16_384) },
-	"max-queue-kib": { help: "most data queued for one peer, in KiB", fallback: inKib(queueBytes), read: text.integer(1, 1_048_576) },
-	// Logs
-	"log-level": { help: `lowest level to log: ${LOG_LEVELS.join(", ")}`, fallback: "info", read: text.oneOf(LOG_LEVELS) },
-	// Files
-	"data-dir": { help: "folder for the key, the results and the saves of tests", fallback: "gimps-data", read: text.readPath },
-	config: { help: 'JSON file with options, for example {"port": 5001}', read: text.readPath },
+	"network-key": { help: "key file from gimps-node key; only nodes with the same key can connect", read: parse.networkKey },
+	"max-links": { help: "maximum number of connections to peers", fallback: String(LINK_LIMIT), read: parse.integer(1, 65_535) },
+	"max-line-kib": kibOption("longest line accepted from a peer, in KiB", lineLimitBytes, 16_384),
+	"max-queue-kib": kibOption("maximum data queued for one peer, in KiB", linkQueueLimitBytes, 1_048_576),
+	"log-level": { help: `lowest level to log: ${LOG_LEVELS.join(", ")}`, fallback: "info", read: parse.oneOf(LOG_LEVELS) },
+	"data-dir": { help: "folder for the key, the results and the save files of tests", fallback: "gimps-data", read: parse.path },
+	config: { help: 'JSON file with options, for example {"port": 5001}', read: parse.path },
 };
 
-/** The network that --join without a name joins. */
-export const PUBLIC_NETWORK = "public";
-
-const linkCount = text.integer(0, linksKeptForDials);
-
-const visitors = {
-	help: "port of a page, open to your network, on which each browser becomes a node; default: no such page",
-	read: text.integer(1, 65_535),
-};
-
-/** Options that the help of a command shows first. */
-const COMMON = new Set(
-	"nodes base-port port peers host advertise join name workers from to exit-when-done http data-dir log-level config".split(" "),
-);
-
-/** Divides the help of a command with many options into two parts. */
-function commonFirst<Table extends Options>(table: Table): Table {
-	const options = Object.entries(table).map(([name, option]) => [
-		name,
-		{ ...option, group: COMMON.has(name) ? "Common options:" : "Advanced:" },
-	]);
-	return Object.fromEntries(options);
-}
-
-export const NODE_OPTIONS = commonFirst({
-	// Network
-	port: { help: "TCP port to listen on", fallback: "5001", read: text.integer(1, 65_535) },
-	peers: { help: "peers to connect to, separated by commas: PORT on this machine, or HOST:PORT", fallback: "", read: text.addresses },
-	host: { help: "address to listen on; 0.0.0.0 for all of this machine", fallback: "127.0.0.1", read: text.hostName },
-	advertise: { help: "HOST:PORT at which other machines reach this node", read: text.address },
+export const NODE_OPTIONS = withHelpGroups({
+	port: { help: "TCP port to listen on", fallback: "5001", read: parse.port },
+	peers: { help: "peers to connect to, separated by commas: PORT on this machine, or HOST:PORT", fallback: "", read: parse.addresses },
+	host: { help: "address to listen on; 0.0.0.0 for all network interfaces", fallback: "127.0.0.1", read: parse.hostName },
+	advertise: { help: "HOST:PORT at which other machines reach this node", read: parse.address },
 	join: {
-		help: "search over the internet with every node that gives the same name; without a name in the public network",
-		alone: PUBLIC_NETWORK,
-		read: text.networkName,
+		help: "search over the internet with all nodes that use this network name; without a name, join the public network",
+		bareValue: PUBLIC_NETWORK,
+		read: parse.networkName,
 	},
-	"dht-bootstrap": {
-		help: "with --join: DHT bootstrap nodes as HOST:PORT, separated by commas; default: public ones",
-		read: text.addresses,
-	},
-	quiet: flagOption("with --join: use little data; few connections, and none opened by others"),
-	relay: { help: "with --join: relay messages between nodes that cannot reach each other directly", isFlag: true, read: text.flag },
-	links: {
-		help: "how many peers to connect to; others may connect to this node as well",
-		fallback: String(DIALLED_LINKS),
-		read: linkCount,
-	},
-	name: { help: "name shown to people; default: a mathematician's, or with --join this computer's", read: text.nodeName },
-	id: { help: "number that identifies the node to its peers; default: its port", read: text.integer(0, Number.MAX_SAFE_INTEGER) },
-	// Protocol
+	"dht-bootstrap": { help: "with --join: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones", read: parse.addresses },
+	quiet: flagOption("with --join: save traffic by opening few connections and accepting none"),
+	relay: { help: "with --join: relay messages between nodes that cannot reach each other directly", isFlag: true, read: parse.flag },
+	links: { help: "how many peers to connect to; other peers can connect as well", fallback: String(DIALLED_LINKS), read: linkCount },
+	name: { help: "display name; default: a mathematician's name, or with --join this computer's name", read: parse.nodeName },
+	id: { help: "number that identifies the node to its peers; default: its port", read: parse.integer(0, Number.MAX_SAFE_INTEGER) },
 	respond: {
 		help: "TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program",
-		read: text.readPath,
+		read: parse.path,
 	},
-	// HTTP
-	http: { help: "port for the node's page and HTTP API; 0: any free port; default: no HTTP", read: text.integer(0, 65_535) },
-	"http-host": { help: "address on which HTTP listens", fallback: "127.0.0.1", read: text.hostName },
-	"http-allow": { help: "further host names that HTTP answers to, separated by commas", fallback: "", read: text.list },
-	"http-peers": {
-		help: "HTTP addresses of other nodes to show on the page, separated by commas",
-		fallback: "",
-		read: text.httpRoots,
-	},
+	http: { help: "port for the node's page and HTTP API; 0: any free port; default: no HTTP", read: parse.integer(0, 65_535) },
+	"http-host": { help: "address on which the HTTP server listens", fallback: "127.0.0.1", read: parse.hostName },
+	"http-allow": { help: "additional host names that the HTTP server accepts, separated by commas", fallback: "", read: parse.list },
+	"http-peers": { help: "HTTP addresses of other nodes to show on the page, separated by commas", fallback: "", read: parse.httpRoots },
 	visitors,
 	"log-format": logFormat,
 	...SHARED_OPTIONS,
 });
 
-export const CLUSTER_NODES_MAX = 64;
-const upToAll = text.integer(0, CLUSTER_NODES_MAX);
-/** With --searchers the other nodes begin this many ports above the first one, so that users can start nodes of their own on the ports between. */
-const LISTENERS_FROM = 10;
-
-export const CLUSTER_OPTIONS = commonFirst({
-	nodes: { help: "number of nodes", fallback: "4", read: text.integer(1, CLUSTER_NODES_MAX) },
-	listeners: { help: "how many nodes do not search, but only check and forward primes", fallback: "0", read: upToAll },
-	searchers: { help: "how many nodes search; they have the first ports; default: all but the --listeners", read: upToAll },
-	links: { help: "approximate number of connections of each node; default: each connects to 8 others", read: linkCount },
-	ours: { help: "with -- COMMAND: how many nodes run this program instead of COMMAND", fallback: "0", read: upToAll },
+export const CLUSTER_OPTIONS = withHelpGroups({
+	nodes: { help: "number of nodes", fallback: "4", read: parse.integer(1, CLUSTER_NODES_MAX) },
+	listeners: { help: "how many nodes do not search, but only check and forward primes", fallback: "0", read: nodeCount },
+	searchers: { help: "how many nodes search; they have the first ports; default: all but the --listeners", read: nodeCount },
+	links: { help: "approximate number of connections per node; default: each connects to 8 others", read: linkCount },
+	ours: { help: "with -- COMMAND: how many nodes run this program instead of COMMAND", fallback: "0", read: nodeCount },
 	"base-port": {
 		help: "port of the first node; the other nodes take the ports after it",
 		fallback: "5001",
-		read: text.integer(1, 65_536 - CLUSTER_NODES_MAX),
+		read: parse.integer(1, 65_536 - CLUSTER_NODES_MAX),
 	},
-	http: { help: "port of the dashboard; 0: any free port", fallback: "8080", read: text.integer(0, 65_535) },
+	http: { help: "port of the dashboard; 0: any free port", fallback: "8080", read: parse.integer(0, 65_535) },
 	visitors,
 	"log-format": logFormat,
 	...SHARED_OPTIONS,
-});
-
-export const STATUS_OPTIONS = optionGroup("Status:", {
-	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: text.httpRoot },
-});
-
-export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
-	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: text.someHttpRoots },
-	http: CLUSTER_OPTIONS.http,
-	"http-host": NODE_OPTIONS["http-host"],
-	"http-allow": NODE_OPTIONS["http-allow"],
 });
 
 export type NodeConfig = Config<typeof NODE_OPTIONS>;
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 
-/** Throws UsageError for options that exclude each other, or with which the node could never work. */
+/** Throws UsageError for options that contradict each other, or with which the node could never work. */
 export function checkNode(config: NodeConfig): void {
-	checkShared(config);
-	if (config.join === null) {
-		if (config["dht-bootstrap"] !== null) throw new UsageError("--dht-bootstrap works only with --join: give that as well");
-		if (config.quiet) throw new UsageError("--quiet works only with --join: give that as well");
-		if (config.relay === true) throw new UsageError("--relay works only with --join: give that as well");
-	} else if (config.id !== null) throw new UsageError("--id cannot be given with --join, where a node's number comes from its key");
+	checkSharedOptions(config);
+	if (config.join !== null && config.id !== null)
+		throw new UsageError("--id cannot be given with --join, where a node's id comes from its key");
+	const needsJoin = (["dht-bootstrap", "quiet", "relay"] as const).find((name) => config[name]);
+	if (config.join === null && needsJoin !== undefined) throw new UsageError(`--${needsJoin} works only with --join: give that as well`);
 	if (config.http === config.port) throw new UsageError(`--http and --port are both ${config.port}: give one of them another port`);
 }
 
 export function checkCluster(config: ClusterConfig): void {
-	checkShared(config);
+	checkSharedOptions(config);
 	if (config.listeners > config.nodes)
 		throw new UsageError(`--listeners ${config.listeners} is more than all ${config.nodes} nodes: give more --nodes`);
-	const [first, last] = [config["base-port"], clusterPort(config, config.nodes - 1)];
+	const first = config["base-port"];
+	const last = clusterPort(config, config.nodes - 1);
 	if (last > 65_535) throw new UsageError(`--base-port ${first} leaves too few ports for all nodes: give a lower one`);
 	if (config.http >= first && config.http <= last)
 		throw new UsageError(`--http is ${config.http}, but the nodes take the ports ${first} to ${last}: give another --http or --base-port`);
@@ -216,15 +163,15 @@ export function checkCluster(config: ClusterConfig): void {
 
 /** Returns the port of the node with this index, counted from 0. */
 export function clusterPort({ "base-port": first, searchers }: Pick<ClusterConfig, "base-port" | "searchers">, index: number): number {
-	const isApart = searchers !== null && index >= searchers;
-	return first + index + (isApart ? Math.max(0, LISTENERS_FROM - searchers) : 0);
+	const isListener = searchers !== null && index >= searchers;
+	return first + index + (isListener ? Math.max(0, LISTENER_PORT_OFFSET - searchers) : 0);
 }
 
 export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void {
 	if (to !== null && to < from) throw new UsageError(`--to ${to} is below --from ${from}: give a higher one`);
 }
 
-function checkShared(config: NodeConfig | ClusterConfig): void {
+function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 	if (config.visitors !== null && config["network-key"] !== null)
 		throw new UsageError("--visitors cannot be given with --network-key: a browser cannot have the key");
 	if (config["stale-after"] <= config["ping-every"])
@@ -232,9 +179,19 @@ function checkShared(config: NodeConfig | ClusterConfig): void {
 	checkRange(config);
 	if (config["exit-when-done"] && config.to === null) throw new UsageError("--exit-when-done needs a highest exponent: give --to as well");
 	if (config["max-queue-kib"] <= config["max-line-kib"])
-		throw new UsageError("--max-queue-kib must be more than --max-line-kib, or one long line ends its link");
+		throw new UsageError("--max-queue-kib must be more than --max-line-kib, or one long line closes its connection");
 }
 
-function period(help: string, fallbackMs: number): { help: string; fallback: string; read: (text: string) => number } {
-	return { help, fallback: String(fallbackMs / 1_000), read: text.seconds };
+function withHelpGroups<Table extends Options>(table: Table): Table {
+	const groupOf = (name: string): string => (COMMON_OPTIONS.split(" ").includes(name) ? "Common options:" : "Advanced:");
+	return Object.fromEntries(Object.entries(table).map(([name, option]) => [name, { ...option, group: groupOf(name) }])) as Table;
+}
+
+function kibOption(help: string, fallbackBytes: number, maxKib: number) {
+	return { help, fallback: String(fallbackBytes / 1_024), read: parse.integer(1, maxKib) };
+}
+
+/** The user gives seconds, and the config holds milliseconds. */
+function secondsOption(help: string, fallbackMs: number) {
+	return { help, fallback: String(fallbackMs / 1_000), read: parse.seconds };
 }

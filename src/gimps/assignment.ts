@@ -1,319 +1,251 @@
-// Assignments of GIMPS: parses the lines of worktodo.txt, in all forms that Prime95, PRPLL, Mlucas and AutoPrimeNet read or write. A line that is not
-// understood completely is refused with a reason. Pure.
+// Parses the lines of worktodo.txt. Each line is an assignment: a piece of work that GIMPS's server has handed out. For example,
+//
+//   PRP=0123456789ABCDEF0123456789ABCDEF,1,2,110527,-1,70,1
+//
+// has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend on the keyword. The kinds of work
+// are primality tests (LL, PRP), searches for factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of another
+// user's test. All variants of Prime95, PRPLL, Mlucas and AutoPrimeNet are accepted; a line that is not fully understood is refused with a reason. Pure.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 
-interface Common {
+interface BaseAssignment {
 	readonly keyword: string;
-	/** The assignment's id as it was written: 32 hex digits, or another word in their place. undefined: the line has none. */
+	/** The assignment id as written: 32 hex digits, or a placeholder such as "N/A". */
 	readonly aid: string | undefined;
 	readonly exponent: number;
 }
 
-/** Bounds of P-1. With a b2 of 0 this program chooses it. A b2 not above b1 means no second stage. */
-export type AssignedBounds = Readonly<Record<"b1" | "b2", number>>;
+/** The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1 means that there is no second stage. */
+export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 
-export interface TestAssignment extends Common {
+export interface TestAssignment extends BaseAssignment {
 	readonly type: "test";
 	readonly kind: TestKind;
-	/** There is no factor below 2^tfBits. undefined: the line says nothing about trial factoring. */
+	/** Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention trial factoring. */
 	readonly tfBits: number | undefined;
-	/** The number of tests that a factor found by P-1 would save. 0: P-1 was done or is not wanted. */
+	/** How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is done or not wanted. */
 	readonly testsSaved: number;
-	/** For this P-1, if the line gives them. */
-	readonly bounds: AssignedBounds | undefined;
-	/** Remarks of other programs, for example "FFT2=2560K,". They are kept when the line is changed. */
+	/** The bounds for the P-1 before the test, if the line has any. */
+	readonly bounds: Bounds | undefined;
+	/** Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is rewritten. */
 	readonly hints: string;
 }
 
-interface TrialAssignment extends Common {
+/** Asks for factors between 2^from and 2^to. If `to` is undefined, this program chooses it. */
+interface TrialAssignment extends BaseAssignment {
 	readonly type: "TF";
 	readonly from: number;
-	/** undefined: this program chooses it. */
 	readonly to: number | undefined;
 }
 
-interface PMinusOneAssignment extends Common {
+interface PMinusOneAssignment extends BaseAssignment {
 	readonly type: "P-1";
-	/** The bounds, or the facts from which to choose them. */
-	readonly bound: AssignedBounds | { readonly tfBits: number; readonly testsSaved: number };
+	/** Either the bounds, or the values from which this program chooses them. */
+	readonly bound: Bounds | { readonly tfBits: number; readonly testsSaved: number };
 }
 
-/** Certification of a proof: the squarings that its verification still needs. */
-export interface CertAssignment extends Common {
+export interface CertAssignment extends BaseAssignment {
 	readonly type: "Cert";
 	readonly squarings: number;
 }
 
 export type Assignment = TestAssignment | TrialAssignment | PMinusOneAssignment | CertAssignment;
 
-export type Reading = { readonly assignment: Assignment } | Refused;
+/** A line that this program cannot do. */
+export class Refusal extends Error {}
+/** A line that is work for other programs, or just a note. Unlike other refusals, it is not a mistake that the user should correct. */
+export class Unsupported extends Refusal {}
 
-export interface Refused {
-	readonly refused: string;
-	/** True if the line is valid work for other programs, or a remark. False if it has a mistake that a person should correct. */
-	readonly isForOthers: boolean;
-}
-
-/** The parts of a line that do not depend on its kind. */
-interface Line {
-	readonly aid: string | undefined;
-	readonly hints: string;
-	readonly bounds: AssignedBounds | undefined;
-	readonly fields: readonly string[];
-}
+/** What follows the "=" of a line, and the bounds in front of its keyword. */
+type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly fields: readonly string[] };
 
 /** A first LL test is always repeated later, so a factor saves two tests. */
-const TESTS_SAVED = { Test: 2, DoubleCheck: 1 } as const;
-/** As many as the longest test has. A certificate repeats at most half of a test. */
-const MOST_SQUARINGS = limits.LARGEST_TRANSFORM_EXPONENT;
-/** AutoPrimeNet's bounds in front of the line, Mlucas's optional word "Mersenne", the keyword, and the fields. */
-const PARTS = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
-const SERVER_ID = /^[0-9a-f]{32}$/i;
-/** PRPLL may leave the field empty. mfaktc and mfakto accept any word, except one like M86243, which is an exponent. */
+const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
+/** The length of the longest test. No certificate needs more. */
+const MAX_SQUARINGS = limits.LARGEST_TRANSFORM_EXPONENT;
+/** Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS". */
+const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
+/** Every other line is a comment. A line that starts with a number or an id is probably an assignment that was copied incompletely. */
+const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
+/** An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is an exponent. */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
-/** An id that was not copied completely. */
-const PART_OF_AID = /^(?!.{32}$)[\da-f]{16,}$/i;
-/** Remarks of other programs about how to do the work. */
+const AID_OF_WRONG_LENGTH = /^(?!.{32}$)[\da-f]{16,}$/i;
 const HINT = /^(FFT2?|EXT)=/i;
 const NUMBER = /^\d{1,15}(\.\d{1,15})?$/;
-/** Prime95 also accepts 1e6. */
+/** Like Prime95, this accepts bounds such as 1e6. */
 const BOUND = /^\d{1,20}(\.\d{1,20})?(e\+?\d{1,2})?$/i;
-const WHOLE = /^\d{1,15}$/;
-/** Keywords of GIMPS for work that this program does not do. */
-const OTHER_WORK = /^(ecm2?|ecmstage2n?|pplus1|advancedfactor)$/;
-
+const UNSUPPORTED_KEYWORD = /^(ecm2?|ecmstage2n?|pplus1|advancedfactor)$/i;
 /** Characters that word processors and web pages use in place of a minus sign. */
 const DASHES = /[\u2010-\u2015\u2212]/g;
 
-class Refusal extends Error {}
-class WorkForOthers extends Refusal {}
+const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
+	["test", (parts) => parseLucasLehmer("Test", parts)],
+	["advancedtest", (parts) => parseLucasLehmer("AdvancedTest", parts)],
+	["doublecheck", (parts) => parseLucasLehmer("DoubleCheck", parts)],
+	["prp", (parts) => parsePrp("PRP", parts)],
+	["prpdc", (parts) => parsePrp("PRPDC", parts)],
+	["factor", parseFactor],
+	["pfactor", parsePfactor],
+	["pminus1", parsePminus1],
+	["cert", parseCert],
+]);
 
-/** Lines that start differently are comments. A number or an id at the start is the rest of an incompletely copied line. */
-const NO_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
-
-/** Parses a line. Returns undefined for a comment. */
-export function readLine(line: string): Reading | undefined {
+/** Returns undefined for a comment. */
+export function parseLine(line: string): Assignment | Refusal | undefined {
 	const text = line.normalize("NFKC").replace(DASHES, "-");
-	if (!NO_COMMENT.test(text)) {
-		const keyword = PARTS.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";
-		if (!READERS.has(keyword)) return undefined;
-		return { refused: "it is indented or in quotes, so GIMPS's programs take it for a comment", isForOthers: true };
+	if (!NOT_A_COMMENT.test(text)) {
+		const keyword = LINE.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";
+		return PARSERS.has(keyword) ? new Unsupported("it is indented or in quotes, so GIMPS's programs treat it as a comment") : undefined;
 	}
+	const [, prefix, keyword, rest] = LINE.exec(text.trim()) ?? [];
+	if (keyword === undefined || rest === undefined) return new Unsupported("it is not an assignment");
 	try {
-		const [, bounds, keyword, rest] = PARTS.exec(text.trim()) ?? [];
-		if (keyword === undefined || rest === undefined) throw new WorkForOthers("it is not an assignment");
-		return { assignment: read(keyword, { ...partsOf(rest), bounds: bounds === undefined ? undefined : boundsInFront(bounds) }) };
+		const parts = { ...splitFields(rest), bounds: prefix === undefined ? undefined : parseBoundsPrefix(prefix) };
+		const parse = PARSERS.get(keyword.toLowerCase());
+		if (parse !== undefined) return parse(parts);
+		return new Unsupported(
+			UNSUPPORTED_KEYWORD.test(keyword) ? `this program does not do ${keyword}` : `"${keyword}" is not a kind of work`,
+		);
 	} catch (error) {
-		if (error instanceof Refusal) return { refused: error.message, isForOthers: error instanceof WorkForOthers };
+		if (error instanceof Refusal) return error;
 		throw error;
 	}
 }
 
-/** Identifies a line by "keyword,id,exponent" and what it asks for. The key stays the same when the line is changed to say what was done for it. */
-export function keyOf(assignment: Assignment): string {
-	const { keyword, aid = "", exponent } = assignment;
-	return [keyword, aid.toUpperCase(), exponent, ...rangeOf(assignment)].join(",");
+/** The inverse of parseLine() for tests. It is used to note in a line how much factoring has been done. */
+export function formatLine({ keyword, aid, exponent, kind, tfBits = 0, testsSaved, bounds, hints }: TestAssignment): string {
+	const prefix = bounds === undefined || testsSaved === 0 ? "" : `B1=${bounds.b1}${bounds.b2 === 0 ? "" : `,B2=${bounds.b2}`};`;
+	const fields = kind === "LL" ? [exponent, tfBits, testsSaved === 0 ? 1 : 0] : [1, 2, exponent, -1, tfBits, testsSaved];
+	return `${prefix}${keyword}=${aid === undefined ? "" : `${aid},`}${hints}${fields.join(",")}`;
 }
 
-/**
- * The indexes of the lines that ask for the same work as this key, the best match first. While a line is worked on, AutoPrimeNet may give it an id,
- * turn one kind of test into another, or change the number of tests that a factor would save.
- */
-export function placesOf(key: string, lines: readonly (Assignment | undefined)[]): readonly number[] {
-	const [keyword, , exponent] = key.split(",");
-	const work = workOf(key);
-	const likeness = (i: number): number => {
-		const line = lines[i]!;
-		if (keyOf(line) === key) return 2;
-		return line.keyword === keyword ? 1 : 0;
-	};
-	return lines
-		.flatMap((line, i) => (line?.exponent === Number(exponent) && workOf(keyOf(line)) === work ? [i] : []))
-		.toSorted((a, b) => likeness(b) - likeness(a));
+/** Returns the assignment id, unless it is missing or a placeholder. */
+export function serverId({ aid = "" }: Assignment): string | undefined {
+	return /^[0-9a-f]{32}$/i.test(aid) ? aid : undefined;
 }
 
-/** The part of a key that AutoPrimeNet never changes. */
-function workOf(key: string): string {
-	const [keyword = "", , exponent, ...range] = key.split(",");
-	if (/test|^doublecheck|^prp/i.test(keyword)) return `test,${exponent}`;
-	return [keyword, exponent, ...(keyword === "Pfactor" ? [] : range)].join(",");
+/** Test=p,bits,done, where done is 0 if P-1 has not been run. */
+function parseLucasLehmer(keyword: keyof typeof TESTS_SAVED, { aid, hints, bounds, fields }: LineParts): TestAssignment {
+	const [p, bits, done] = atMost(3, isMersenne(fields) ? reduceToExponent(fields) : fields);
+	const testsSaved = done !== undefined && parseNumber(done, "field for P-1") === 0 ? TESTS_SAVED[keyword] : 0;
+	return { type: "test", keyword, aid, exponent: parseExponent(p), kind: "LL", tfBits: parseBits(bits), testsSaved, hints, bounds };
 }
 
-function rangeOf(assignment: Assignment): readonly (string | number | undefined)[] {
-	if (assignment.type === "TF") return [assignment.from, assignment.to];
-	if (assignment.type === "P-1") return [JSON.stringify(assignment.bound)];
-	return assignment.type === "Cert" ? [assignment.squarings] : [];
-}
-
-export function nameOf({ keyword, exponent }: Assignment): string {
-	return `${keyword} of M${exponent}`;
-}
-
-/** The id that GIMPS gave to the assignment, if the line has one. */
-export function serverId({ aid }: Assignment): string | undefined {
-	return aid !== undefined && SERVER_ID.test(aid) ? aid : undefined;
-}
-
-/** Writes the line of a test, with the factoring that was done for it. */
-export function lineOf({ keyword, aid, exponent, kind, tfBits = 0, testsSaved, bounds, hints }: TestAssignment): string {
-	const inFront = bounds === undefined || testsSaved === 0 ? "" : `B1=${bounds.b1}${bounds.b2 === 0 ? "" : `,B2=${bounds.b2}`};`;
-	const subject = kind === "LL" ? [exponent] : [1, 2, exponent, -1];
-	const done = kind === "LL" ? [tfBits, testsSaved === 0 ? 1 : 0] : [tfBits, testsSaved];
-	return `${inFront}${keyword}=${aid === undefined ? "" : `${aid},`}${hints}${[...subject, ...done].join(",")}`;
-}
-
-/** Parsers by keyword in lower case. */
-const READERS = new Map<string, (line: Line) => Assignment>([
-	["test", (line) => lucasLehmer("Test", line)],
-	["advancedtest", (line) => lucasLehmer("AdvancedTest", line)],
-	["doublecheck", (line) => lucasLehmer("DoubleCheck", line)],
-	["prp", (line) => probablePrime("PRP", line)],
-	["prpdc", (line) => probablePrime("PRPDC", line)],
-	["factor", trial],
-	["pfactor", pfactor],
-	["pminus1", pminus1],
-	["cert", certificate],
-]);
-
-function read(word: string, line: Line): Assignment {
-	const keyword = word.toLowerCase();
-	const reader = READERS.get(keyword);
-	if (reader !== undefined) return reader(line);
-	throw new WorkForOthers(OTHER_WORK.test(keyword) ? `this program does not do ${word}` : `"${word}" is not a kind of work`);
-}
-
-/** Test=p,bits,P-1 done */
-function lucasLehmer(keyword: "Test" | "AdvancedTest" | "DoubleCheck", { aid, hints, bounds, fields }: Line): TestAssignment {
-	const [p, bits, done] = upTo(3, isMersenne(fields) ? mersenne(fields) : fields);
-	const saves = keyword === "DoubleCheck" ? TESTS_SAVED.DoubleCheck : TESTS_SAVED.Test;
-	const testsSaved = done !== undefined && number(done, "field for P-1") === 0 ? saves : 0;
-	return { type: "test", keyword, aid, exponent: testable(p), kind: "LL", tfBits: bitsOf(bits), testsSaved, hints, bounds };
-}
-
-/** PRP=1,2,p,-1,bits,tests saved,base,residue type; PRPLL also reads PRP=p. */
-function probablePrime(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line): TestAssignment {
-	const [p, ...others] = fields.length < 4 ? fields : mersenne(fields);
-	if (others.some((field) => field?.startsWith('"'))) throw new WorkForOthers("this program does not test cofactors");
-	const [bits, saved, base = "3", type = "1"] = upTo(4, others);
+/** PRP=1,2,p,-1,bits,tests saved,base,residue type. PRPLL also accepts PRP=p. */
+function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: LineParts): TestAssignment {
+	const [p, ...others] = fields.length < 4 ? fields : reduceToExponent(fields);
+	refuseKnownFactors(others, "test cofactors");
+	const [bits, saved = "0", base = "3", type = "1"] = atMost(4, others);
 	// 0 means the default. Without known factors, residue type 5 equals type 1.
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type)))
-		throw new WorkForOthers(`this program does only base 3 and residue type 1, not ${base} and ${type}`);
-	const testsSaved = saved === undefined ? 0 : number(saved, "tests saved");
-	return { type: "test", keyword, aid, exponent: testable(p), kind: "PRP", tfBits: bitsOf(bits), testsSaved, hints, bounds };
+		throw new Unsupported(`this program supports only base 3 and residue type 1, not ${base} and ${type}`);
+	const testsSaved = parseNumber(saved, "tests saved");
+	return { type: "test", keyword, aid, exponent: parseExponent(p), kind: "PRP", tfBits: parseBits(bits), testsSaved, hints, bounds };
 }
 
-/** Factor=p,from,to in bits. An old form has no upper limit. */
-function trial({ aid, fields }: Line): TrialAssignment {
-	const [p, low, high] = upTo(3, fields);
-	const exponent = exponentOf(p, limits.LARGEST_FACTORED_EXPONENT);
-	const from = Math.floor(number(low, "bits"));
-	const to = high === undefined || Number(high) === 0 ? undefined : Math.floor(number(high, "bits"));
+/** Factor=p,from,to, both in bits. An older form has no upper limit. */
+function parseFactor({ aid, fields }: LineParts): TrialAssignment {
+	const [p, low, high] = atMost(3, fields);
+	const exponent = parseExponent(p, limits.LARGEST_FACTORED_EXPONENT);
+	const from = Math.floor(parseNumber(low, "bits"));
+	const to = Number(high) === 0 ? undefined : parseBits(high);
 	if (to !== undefined && to <= from) throw new Refusal(`the range from ${from} to ${to} bits is empty`);
 	if (to !== undefined && (to > limits.LARGEST_FACTOR_BITS || limits.needsLargerK(exponent, to)))
 		throw new Refusal(`factors of ${to} bits are too large for this program`);
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
 }
 
-/** Pfactor=1,2,p,-1,bits,tests saved. An old form is Pfactor=p,bits,1 for a double check and 0 for a first test. */
-function pfactor({ aid, bounds, fields }: Line): PMinusOneAssignment {
-	const isOld = fields.length < 4;
-	const [p, bits, saved] = upTo(3, withoutFactors(isOld ? fields : mersenne(fields)));
-	const tfBits = number(bits, "bits");
-	const saves = number(saved, isOld ? "field for a double check" : "tests saved");
-	const testsSaved = isOld ? (saves === 0 ? TESTS_SAVED.Test : TESTS_SAVED.DoubleCheck) : saves;
-	return { type: "P-1", keyword: "Pfactor", aid, exponent: testable(p), bound: bounds ?? { tfBits, testsSaved } };
+/** Pfactor=1,2,p,-1,bits,tests saved. An older form is Pfactor=p,bits,flag, where flag is 0 for a first test and 1 for a double check. */
+function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
+	const isOldForm = fields.length < 4;
+	refuseKnownFactors(fields, "exclude known factors");
+	const [p, bits, last] = atMost(3, isOldForm ? fields : reduceToExponent(fields));
+	const tfBits = parseNumber(bits, "bits");
+	let testsSaved = parseNumber(last, isOldForm ? "field for a double check" : "tests saved");
+	if (isOldForm) testsSaved = testsSaved === 0 ? TESTS_SAVED.Test : TESTS_SAVED.DoubleCheck;
+	return { type: "P-1", keyword: "Pfactor", aid, exponent: parseExponent(p), bound: bounds ?? { tfBits, testsSaved } };
 }
 
-/** Pminus1=1,2,p,-1,B1,B2,bits,start of B2. The last two are ignored. Without a B2, this program chooses it. */
-function pminus1({ aid, fields }: Line): PMinusOneAssignment {
-	const [p, b1, b2, ...others] = withoutFactors(mersenne(fields));
-	for (const other of upTo(2, others)) number(other, "further fields");
-	const bound = { b1: boundOf("B1", b1, limits.LARGEST_B1), b2: boundOf("B2", b2 ?? "0", limits.LARGEST_B2) };
-	const refusal = limits.refusalOfBounds(bound);
-	if (refusal !== undefined) throw new Refusal(refusal);
-	return { type: "P-1", keyword: "Pminus1", aid, exponent: testable(p), bound };
+/** Pminus1=1,2,p,-1,B1,B2,bits,start of B2. The last two fields are ignored. */
+function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
+	const [p, b1, b2 = "0", ...ignored] = reduceToExponent(fields);
+	refuseKnownFactors(fields, "exclude known factors");
+	for (const field of atMost(2, ignored)) parseNumber(field, "further fields");
+	const bound = { b1: parseBound("B1", b1, limits.LARGEST_B1), b2: parseBound("B2", b2, limits.LARGEST_B2) };
+	const reason = limits.refusalOfBounds(bound);
+	if (reason !== undefined) throw new Refusal(reason);
+	return { type: "P-1", keyword: "Pminus1", aid, exponent: parseExponent(p), bound };
 }
 
 /** Cert=1,2,p,-1,squarings */
-function certificate({ aid, fields }: Line): CertAssignment {
-	const [p, count] = upTo(2, mersenne(fields));
-	const squarings = number(count, "squarings");
-	if (!Number.isInteger(squarings) || squarings < 1 || squarings > MOST_SQUARINGS)
-		throw new Refusal(`its squarings must be a whole number from 1 to ${MOST_SQUARINGS}`);
-	return { type: "Cert", keyword: "Cert", aid, exponent: testable(p), squarings };
+function parseCert({ aid, fields }: LineParts): CertAssignment {
+	const [p, count] = atMost(2, reduceToExponent(fields));
+	const squarings = parseNumber(count, "squarings");
+	if (!Number.isInteger(squarings) || squarings < 1 || squarings > MAX_SQUARINGS)
+		throw new Refusal(`its squarings must be a whole number from 1 to ${MAX_SQUARINGS}`);
+	return { type: "Cert", keyword: "Cert", aid, exponent: parseExponent(p), squarings };
 }
 
 function isMersenne([k, b, , c]: readonly string[]): boolean {
 	return Number(k) === 1 && Number(b) === 2 && Number(c) === -1;
 }
 
-/** Returns the exponent n of k,b,n,c, followed by the remaining fields. */
-function mersenne(fields: readonly string[]): (string | undefined)[] {
-	if (!isMersenne(fields)) throw new WorkForOthers("it is not about a Mersenne number 1,2,p,-1");
-	return [fields[2], ...fields.slice(4)];
+/** Replaces the leading fields 1,2,p,-1 by p. */
+function reduceToExponent(fields: readonly string[]): string[] {
+	if (!isMersenne(fields)) throw new Unsupported("it is not about a Mersenne number 1,2,p,-1");
+	return [fields[2]!, ...fields.slice(4)];
 }
 
-function withoutFactors(fields: readonly (string | undefined)[]): readonly (string | undefined)[] {
-	if (fields.some((field) => field?.startsWith('"'))) throw new WorkForOthers("this program cannot exclude known factors");
+/** A field in quotes lists known factors. */
+function refuseKnownFactors(fields: readonly string[], work: string): void {
+	if (fields.some((field) => field.startsWith('"'))) throw new Unsupported(`this program cannot ${work}`);
+}
+
+function atMost(count: number, fields: readonly string[]): readonly string[] {
+	if (fields.length > count) throw new Refusal("it has too many fields");
 	return fields;
 }
 
-function testable(text: string | undefined): number {
-	return exponentOf(text, limits.LARGEST_TRANSFORM_EXPONENT);
-}
-
-function exponentOf(text: string | undefined, largest: number): number {
-	const exponent = text !== undefined && WHOLE.test(text) ? Number(text) : Number.NaN;
-	if (Number.isNaN(exponent)) throw new Refusal(text ? `"${text}" is not an exponent` : "it has no exponent");
-	if (exponent > largest) throw new Refusal(`exponents above ${largest} are too large for this kind of work`);
-	if (exponent < 3 || !limits.isPrime(exponent)) throw new Refusal(`${exponent} is not a prime exponent from 3 up`);
+function parseExponent(text = "", max: number = limits.LARGEST_TRANSFORM_EXPONENT): number {
+	if (!/^\d{1,15}$/.test(text)) throw new Refusal(text ? `"${text}" is not an exponent` : "it has no exponent");
+	const exponent = Number(text);
+	if (exponent > max) throw new Refusal(`exponents above ${max} are too large for this kind of work`);
+	if (exponent < 3 || !limits.isPrime(exponent)) throw new Refusal(`${exponent} is not a prime exponent of at least 3`);
 	return exponent;
 }
 
-function upTo(most: number, fields: readonly (string | undefined)[]): readonly (string | undefined)[] {
-	if (fields.length > most) throw new Refusal("it has more fields than this program knows");
-	return fields;
+function parseBits(text: string | undefined): number | undefined {
+	return text === undefined ? undefined : Math.floor(parseNumber(text, "bits"));
 }
 
-function bitsOf(text: string | undefined): number | undefined {
-	return text === undefined ? undefined : Math.floor(number(text, "bits"));
-}
-
-function number(text: string | undefined, name: string): number {
+function parseNumber(text: string | undefined, name: string): number {
 	if (text === undefined || !NUMBER.test(text)) throw new Refusal(`its ${name} must be a number, not "${text ?? ""}"`);
 	return Number(text);
 }
 
-function boundOf(name: "B1" | "B2", text: string | undefined, largest: number): number {
+function parseBound(name: string, text: string | undefined, max = Number.POSITIVE_INFINITY): number {
 	if (text === undefined) throw new Refusal(`its ${name} is missing`);
 	if (!BOUND.test(text)) throw new Refusal(`its ${name} is not a number`);
 	const bound = Math.floor(Number(text));
-	if (bound > largest) throw new Refusal(`its ${name} is too large: ${text}, and this program goes up to ${largest}`);
+	if (bound > max) throw new Refusal(`its ${name} is too large: ${text}, and this program goes up to ${max}`);
 	return bound;
 }
 
-/** Bounds in front of a line are recommendations. If they are too large, the largest possible ones are used. */
-function boundsInFront(text: string): AssignedBounds | undefined {
-	const of = (name: string): number => {
-		const value = new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0";
-		if (!BOUND.test(value)) throw new Refusal(`its ${name} is not a number`);
-		return Math.floor(Number(value));
-	};
-	const bounds = { b1: Math.min(of("B1"), limits.LARGEST_B1), b2: Math.min(of("B2"), limits.LARGEST_B2) };
+/** Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so they are capped if too large, and dropped if unusable. */
+function parseBoundsPrefix(text: string): Bounds | undefined {
+	const find = (name: string): number => parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
+	const bounds = { b1: Math.min(find("B1"), limits.LARGEST_B1), b2: Math.min(find("B2"), limits.LARGEST_B2) };
 	return limits.refusalOfBounds(bounds) === undefined ? bounds : undefined;
 }
 
-/** Splits the fields at commas, except within quotes, and drops empty fields at the end. */
-function partsOf(text: string): Omit<Line, "bounds"> {
+/** Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the hints off the front. */
+function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
 	while (fields.at(-1) === "") fields.pop();
-	const [first = "-"] = fields;
-	if (PART_OF_AID.test(first)) throw new Refusal(`its id has ${first.length} hex digits, not 32`);
-	const aid = AID.test(first) && fields.length > 1 ? first : undefined;
-	const afterId = aid === undefined ? fields : fields.slice(1);
-	const firstOther = afterId.findIndex((field) => !HINT.test(field));
-	const hintCount = firstOther < 0 ? afterId.length : firstOther;
-	const hints = afterId.slice(0, hintCount).map((hint) => `${hint},`);
-	return { aid, hints: hints.join(""), fields: afterId.slice(hintCount) };
+	const [first = ""] = fields;
+	if (AID_OF_WRONG_LENGTH.test(first)) throw new Refusal(`its id has ${first.length} hex digits, not 32`);
+	const aid = fields.length > 1 && AID.test(first) ? fields.shift() : undefined;
+	let hints = "";
+	while (HINT.test(fields[0] ?? "")) hints += `${fields.shift()},`;
+	return { aid, hints, fields };
 }

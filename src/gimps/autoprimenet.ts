@@ -1,5 +1,5 @@
-// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet), a client of GIMPS's server, next to the workers of a folder. It fetches assignments and
-// certificates, and sends results, proofs and progress. bin/start-autoprimenet.py adapts it to this program.
+// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of `gimps-node work`. It is a Python client of GIMPS's server: it writes
+// new assignments to worktodo.txt, and uploads results, proofs and progress. It is started through bin/start-autoprimenet.py, which adapts it to this program.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -11,17 +11,16 @@ import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { VERSION } from "../platform/version.ts";
 
-const STARTER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
-/** Exit code of the starter: the machine was registered, and work has not been asked for yet. */
-const ONLY_REGISTERED = 3;
-/** Exit code of a Python program that does not accept its options. */
-const WRONG_USAGE = 2;
+const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
+/** The wrapper has registered this machine, but has not requested work yet. */
+const EXIT_ONLY_REGISTERED = 3;
+const EXIT_WRONG_USAGE = 2;
 
-/** The time between two requests for work doubles from the first to the second value while the server has none. */
-const LEAST_WAIT_SECONDS = 30;
-const MOST_WAIT_SECONDS = 3_600;
-/** Waits between attempts of an exchange. A busy server usually answers within two minutes. */
-const RETRY_AFTER_SECONDS = [10, 30, 60];
+/** While the server has no work, the time between requests doubles, from the minimum up to the maximum. */
+const MIN_WAIT_SECONDS = 30;
+const MAX_WAIT_SECONDS = 3_600;
+/** A busy server usually answers within two minutes. */
+const RETRY_DELAYS_SECONDS = [10, 30, 60];
 
 /** Errors after which the same request may succeed later. The server's answers 40 (no work) and 43 to 48 (it refuses an assignment or a result) are final. */
 const RETRYABLE_ERROR = /PrimeNet error (?!4[03-8]:)|(Error|Timeout): /;
@@ -31,13 +30,13 @@ const SYSTEM_PYTHONS = process.platform === "win32" ? (["python", "py"] as const
 
 interface AutoPrimeNetOptions {
 	readonly folder: string;
-	/** For a virtual environment, if one is needed. */
+	/** Where a Python virtual environment is created, if one is needed. */
 	readonly dataDir: string;
-	/** The path of autoprimenet.py; null: search the usual places. */
+	/** The path of autoprimenet.py; if null, the usual folders are searched. */
 	readonly file: string | null;
-	/** Options in AutoPrimeNet's terms. Those without a value are left out. */
-	readonly given: Readonly<Record<string, string | null | undefined>>;
-	readonly say: (line: string) => void;
+	/** Command-line options for AutoPrimeNet. Those without a value are left out. */
+	readonly flags: Readonly<Record<string, string | null | undefined>>;
+	readonly log: (line: string) => void;
 }
 
 export class AutoPrimeNet {
@@ -47,8 +46,9 @@ export class AutoPrimeNet {
 	#child: ChildProcess | undefined;
 	#background: Promise<void> = Promise.resolve();
 	#stopped = new AbortController();
+	/** Set when the child prints a RETRYABLE_ERROR. */
 	#needsRetry = false;
-	#waitSeconds = LEAST_WAIT_SECONDS;
+	#waitSeconds = MIN_WAIT_SECONDS;
 
 	private constructor(options: AutoPrimeNetOptions, file: string, python: string) {
 		this.#options = options;
@@ -56,82 +56,79 @@ export class AutoPrimeNet {
 		this.#python = python;
 	}
 
-	/** Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if a person has to install one of them. */
+	/** Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if the user has to install one of them. */
 	static async find(options: AutoPrimeNetOptions): Promise<AutoPrimeNet> {
-		const { folder, dataDir, file, say } = options;
+		const { folder, dataDir, file, log } = options;
 		const home = attempt(homedir, ".");
-		const places = [folder, ".", home, join(home, "AutoPrimeNet"), ...(process.env["PATH"] ?? "").split(delimiter)];
-		const found = (file === null ? places.map((place) => resolve(place, "autoprimenet.py")) : [file]).find((path) => existsSync(path));
+		const folders = [folder, ".", home, join(home, "AutoPrimeNet"), ...(process.env["PATH"] ?? "").split(delimiter)];
+		const found = (file === null ? folders.map((dir) => resolve(dir, "autoprimenet.py")) : [file]).find(existsSync);
 		if (found === undefined)
 			throw new EngineError(
 				`there is no ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
-		const needed = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
-		return new AutoPrimeNet(options, found, await findPython(needed, join(dataDir, "python"), say));
+		const probe = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
+		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
 	}
 
-	/** Keeps it running in the background until stop(). It then sends each result at once, and asks for work now and then. */
+	/** Keeps AutoPrimeNet running until stop() is called. It uploads each result at once, and requests work from time to time. */
 	start(): void {
 		this.#stopped = new AbortController();
 		const keepRunning = async (): Promise<void> => {
 			while (!this.#stopped.signal.aborted) {
 				await this.run(this.#waitSeconds);
-				this.#waitSeconds = Math.min(2 * this.#waitSeconds, MOST_WAIT_SECONDS);
+				this.#waitSeconds = Math.min(2 * this.#waitSeconds, MAX_WAIT_SECONDS);
 			}
 		};
 		this.#background = keepRunning();
 	}
 
-	/**
-	 * Sends all results and fetches work, once. Tries again for two minutes if the server is busy or cannot be reached; false if that fails too.
-	 * Rejects with EngineError if AutoPrimeNet refuses its options.
-	 */
+	/** Sends all results and fetches work, once. Returns false if the server stays busy or unreachable. Rejects with EngineError if the options are wrong. */
 	async exchange(): Promise<boolean> {
 		this.#stopped = new AbortController();
 		const { signal } = this.#stopped;
-		for (const seconds of [...RETRY_AFTER_SECONDS, null]) {
+		for (const seconds of [...RETRY_DELAYS_SECONDS, null]) {
 			let code: number | null;
 			do {
 				this.#needsRetry = false;
 				code = await this.run(0, "--timeout", "0");
-			} while (code === ONLY_REGISTERED && !signal.aborted);
+			} while (code === EXIT_ONLY_REGISTERED && !signal.aborted);
 			if (signal.aborted || (code === 0 && !this.#needsRetry)) return true;
-			if (code === WRONG_USAGE) throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
+			if (code === EXIT_WRONG_USAGE) throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
 			if (seconds !== null) await sleep(1_000 * seconds, undefined, { signal }).catch(() => {});
 		}
 		return false;
 	}
 
-	/** Resolves with its exit code. With 0 seconds it exits after one exchange with the server; see bin/start-autoprimenet.py. */
-	run(seconds = 0, ...more: readonly string[]): Promise<number | null> {
-		const { folder, given, say } = this.#options;
-		const args = Object.entries({ "--workdir": folder, ...given }).flatMap(([name, value]) => (value ? [name, value] : []));
+	/** Runs AutoPrimeNet and returns its exit code. With 0 seconds it exits after one exchange; otherwise at the first requestWork() after that time. */
+	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
+		const { folder, flags, log } = this.#options;
+		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
-		const child = spawn(this.#python, [STARTER, String(seconds), VERSION, this.#file, ...args, ...more], { env, windowsHide: true });
+		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
 		for (const stream of [child.stdout, child.stderr])
 			createInterface(stream).on("line", (line) => {
-				if (line.includes("Got assignment")) this.#waitSeconds = LEAST_WAIT_SECONDS;
+				if (line.includes("Got assignment")) this.#waitSeconds = MIN_WAIT_SECONDS;
 				this.#needsRetry ||= RETRYABLE_ERROR.test(line);
-				say(line);
+				log(line);
 			});
 		child.stdin.on("error", () => {});
 		this.#child = child;
-		return new Promise((settle) => {
+		return new Promise((done) => {
 			child.on("error", (error) => {
-				say(`cannot start AutoPrimeNet: ${error.message}`);
+				log(`cannot start AutoPrimeNet: ${error.message}`);
 				this.#stopped.abort();
-				settle(null);
+				done(null);
 			});
-			child.on("close", settle);
+			child.on("close", done);
 		});
 	}
 
-	/** A worker is idle: asks the server for work, unless it had none a short time ago. */
-	askSoon(): void {
+	/** Ends the child once its waiting time is over, so that start() runs a new one, which requests work. */
+	requestWork(): void {
 		this.#child?.stdin?.write("\n");
 	}
 
-	/** Resolves when it has exited. Results that it has not sent by then are sent after the next start. */
+	/** Ends the child, and waits for the loop of start(). Results that are not sent by then are sent after the next start. */
 	stop(): Promise<void> {
 		this.#stopped.abort();
 		this.#child?.stdin?.end();
@@ -140,21 +137,20 @@ export class AutoPrimeNet {
 }
 
 /**
- * Finds a Python that runs this code, which imports the package Requests if AutoPrimeNet needs it. Many systems have Requests. Otherwise it is installed into
- * a virtual environment of our own: Debian, Ubuntu and Homebrew do not let pip change the system's Python (PEP 668). Rejects with EngineError if a person has
- * to install something.
+ * Finds a Python that can run `code`, which is empty or imports the package Requests. If the package is missing, it is installed into a virtual environment,
+ * because Debian, Ubuntu and Homebrew do not let pip change the system's Python (PEP 668). Rejects with EngineError if the user has to install something.
  */
-async function findPython(code: string, environmentDir: string, say: (line: string) => void): Promise<string> {
-	const own = join(environmentDir, ...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]));
-	for (const python of [...SYSTEM_PYTHONS, own]) if (await succeeds(python, "-c", code)) return python;
+async function findPython(code: string, environmentDir: string, log: (line: string) => void): Promise<string> {
+	const ownPython = join(environmentDir, ...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]));
+	for (const python of [...SYSTEM_PYTHONS, ownPython]) if (await succeeds(python, "-c", code)) return python;
 	for (const python of SYSTEM_PYTHONS) {
 		if (!(await succeeds(python, "--version"))) continue;
-		say(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);
-		const isMade = await succeeds(python, "-m", "venv", "--clear", environmentDir);
-		if (isMade && (await succeeds(own, "-m", "pip", "install", "--retries", "1", "requests"))) return own;
+		log(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);
+		const isCreated = await succeeds(python, "-m", "venv", "--clear", environmentDir);
+		if (isCreated && (await succeeds(ownPython, "-m", "pip", "install", "--retries", "1", "requests"))) return ownPython;
 		throw new EngineError(
 			process.platform === "linux"
-				? 'AutoPrimeNet needs the Python package Requests: type "sudo apt install python3-requests" (other systems than Debian and Ubuntu have a package of a similar name), and start again'
+				? 'AutoPrimeNet needs the Python package Requests: type "sudo apt install python3-requests" (on Debian and Ubuntu; other systems have a similar package), and start again'
 				: "AutoPrimeNet needs the Python package Requests, and pip could not install it: check the internet connection, and start again",
 		);
 	}
@@ -166,5 +162,5 @@ async function findPython(code: string, environmentDir: string, say: (line: stri
 }
 
 function succeeds(command: string, ...args: readonly string[]): Promise<boolean> {
-	return new Promise((settle) => void execFile(command, args, { windowsHide: true }, (error) => settle(error === null)));
+	return new Promise((done) => void execFile(command, args, { windowsHide: true }, (error) => done(error === null)));
 }

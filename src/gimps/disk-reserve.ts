@@ -1,27 +1,52 @@
-// Keeps a file that only takes up space. It is deleted when the disk is full, so that the result of a long computation can be written at once: until then it
-// is only in memory, and would be lost with the process.
+// Copes with a full disk. Until a result is written it exists only in memory, and weeks of work would be lost with the process. So a file of random
+// bytes reserves some space, and is deleted when a write fails. If that is not enough, the write is retried until the user frees space.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
+import { isDiskFull } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import type { FolderOptions } from "./worktodo-file.ts";
 
-/** Enough for the logs and results of many computations, and for a new copy of a list with some hundred assignments. */
+/** Enough for many results, and for a new copy of a list with a few hundred assignments. */
 const RESERVE_BYTES = 65_536;
+const RETRY_INTERVAL_MS = 1_000;
 
-/** Creates the file if it is missing and the disk has room for it. */
-export function keepReserve(path: string): void {
-	if (existsSync(path)) return;
-	try {
-		// Random data, because some file systems compress files.
-		writeFileSync(path, randomBytes(RESERVE_BYTES));
-	} catch {
-		attempt(() => rmSync(path, { force: true }), undefined);
-	}
-}
-
-/** Deletes the file. Returns false if there is none. */
-export function releaseReserve(path: string): boolean {
-	if (!existsSync(path)) return false;
-	rmSync(path);
-	return true;
+export function createDiskReserve({ folder, dataDir, signal, log }: FolderOptions) {
+	const path = join(dataDir, "reserve");
+	let isFull = false;
+	return {
+		isFull: (): boolean => isFull,
+		/** Creates the file, if it is missing and there is space for it. */
+		refill: (): void => {
+			try {
+				// The bytes are random because some file systems compress files.
+				if (!existsSync(path)) writeFileSync(path, randomBytes(RESERVE_BYTES));
+			} catch {
+				attempt(() => rmSync(path, { force: true }), undefined);
+			}
+		},
+		/** Repeats the action until it no longer fails for lack of space, or the signal is aborted. onWait is called before each wait. */
+		retryWhileFull: async <T>(action: () => T | Promise<T>, onWait?: () => void): Promise<T> => {
+			for (;;) {
+				try {
+					const result = await action();
+					isFull = false;
+					return result;
+				} catch (error) {
+					if (!isDiskFull(error)) throw error;
+					if (existsSync(path)) {
+						rmSync(path);
+						continue;
+					}
+					onWait?.();
+					if (!isFull) log(`the disk of ${folder} is full: results wait in memory until there is room`);
+					isFull = true;
+					if (signal?.aborted === true) throw error;
+					await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => {});
+				}
+			}
+		},
+	};
 }

@@ -1,39 +1,35 @@
-// The lock files with which the programs of GIMPS protect a file that several of them change: whoever creates FILE.lck may change FILE.
+// Lock files, as GIMPS's programs use them for files that several of them change: only the process that has created FILE.lck may change FILE.lck may change FILE.
 import { existsSync, linkSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /** Most locks are held for milliseconds, so a longer wait is reported. */
-const SAY_AFTER_MS = 2_000;
-/** AutoPrimeNet holds a lock for minutes while it communicates with the server. A lock that is older was probably left by a killed program. */
+const REPORT_AFTER_MS = 2_000;
+/** AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock was probably left by a killed program. */
 const ADVISE_AFTER_MS = 600_000;
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** Our locks contain this name. Only one gimps-node works in a folder at a time, so a lock with our name that we do not hold is stale. */
-const OURS = "gimps-node";
+const OWNER = "gimps-node";
 /** Errors of file systems without hard links. Windows reports EISDIR on a memory stick. */
-const NO_LINKS: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS", "EISDIR"]);
+const NO_HARD_LINKS: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS", "EISDIR"]);
 
 export interface FileLockOptions {
 	readonly signal?: AbortSignal | undefined;
-	readonly say: (line: string) => void;
+	readonly log: (line: string) => void;
 }
 
 /** Runs the action while holding the lock of a file. If aborted while waiting for it, rejects with the signal's reason. */
-export async function withFileLock<T>(path: string, action: () => T | Promise<T>, { signal, say }: FileLockOptions): Promise<T> {
+export async function withFileLock<T>(path: string, { signal, log }: FileLockOptions, action: () => T | Promise<T>): Promise<T> {
 	const lock = `${path}.lck`;
 	const started = performance.now();
-	const lines = [
-		{ after: SAY_AFTER_MS, line: `waiting for another program to delete ${lock}` },
-		{ after: ADVISE_AFTER_MS, line: `${lock} is still there: delete it if no program works on ${path}` },
+	const notices = [
+		{ afterMs: REPORT_AFTER_MS, text: `waiting for another program to delete ${lock}` },
+		{ afterMs: ADVISE_AFTER_MS, text: `${lock} is still there: delete it if no program is using ${path}` },
 	];
-	while (!take(lock)) {
-		const [next] = lines;
-		if (next !== undefined && performance.now() - started > next.after) {
-			lines.shift();
-			say(next.line);
-		}
-		await sleep(LOOK_EVERY_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
+	while (!tryLock(lock)) {
+		if (notices[0] !== undefined && performance.now() - started > notices[0].afterMs) log(notices.shift()!.text);
+		await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
 	}
 	try {
 		return await action();
@@ -42,19 +38,19 @@ export async function withFileLock<T>(path: string, action: () => T | Promise<T>
 	}
 }
 
-/** Creates the lock atomically with its content, by a hard link, so that a process killed at this moment leaves no lock without our name. */
-function take(lock: string): boolean {
-	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OURS} `), false);
+/** Creates the lock as a hard link to a complete file, so that a killed process never leaves a lock without our name in it. */
+function tryLock(lock: string): boolean {
+	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);
 	if (isStale) rmSync(lock, { force: true });
 	else if (existsSync(lock)) return false;
-	const whole = `${lock}.new`;
-	const content = `${OURS} ${process.pid}\n`;
+	const temporary = `${lock}.new`;
+	const content = `${OWNER} ${process.pid}\n`;
 	try {
-		writeFileSync(whole, content);
+		writeFileSync(temporary, content);
 		try {
-			linkSync(whole, lock);
+			linkSync(temporary, lock);
 		} catch (error) {
-			if (!NO_LINKS.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
+			if (!NO_HARD_LINKS.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
 			writeFileSync(lock, content, { flag: "wx" });
 		}
 		return true;
@@ -63,6 +59,6 @@ function take(lock: string): boolean {
 		if (["EEXIST", "EBUSY"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
 		throw error;
 	} finally {
-		rmSync(whole, { force: true });
+		rmSync(temporary, { force: true });
 	}
 }

@@ -1,40 +1,61 @@
-// What this program looks for in a folder with work, besides the files that it uses itself: mistakes that would otherwise show only at the end of a test,
-// unfinished files of a killed process, and lists of assignments that it does not read.
+// Checks of the folder in which `gimps-node work` runs. They find problems that would otherwise show up only at the end of a test, or never: files that
+// are not writable, lists of assignments under the wrong name, missing input files, and temporary files of a killed process.
 import { accessSync, constants, existsSync, lstatSync, readdirSync, readlinkSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
+import { MD5_DIGITS } from "../engine/limits.ts";
 import { rmSync } from "../platform/retrying-files.ts";
+import type { CertAssignment } from "./assignment.ts";
 import { readText } from "./text-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
-/** PRPLL moves each line that one of its workers begins from worktodo.txt to a file of that worker. */
-const LIST_OF_PRPLL = /^worktodo-\d+\.txt$/;
+/** PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with such a name. */
+const PRPLL_LIST = /^worktodo-\d+\.txt$/;
 /** Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
 const SIMILAR_LIST = /^work[ _-]?to[ _-]?do(?!.*\.(lck|new)$)/i;
+/** A file that has not grown for this long is no longer being downloaded. */
+const DOWNLOAD_STALL_MS = 5_000;
 
-/** True if worktodo.txt exists, also as a link to a file that does not exist yet. */
-export function hasWorktodo(folder: string): boolean {
+/** Whether worktodo.txt exists, even if only as a link to a missing file. */
+function hasWorktodo(folder: string): boolean {
 	return lstatSync(join(folder, "worktodo.txt"), { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Names of lists that this program does not read: those of PRPLL's workers with lines in them, or without a worktodo.txt all with similar names. */
-export function otherLists(folder: string): readonly string[] {
+/** Returns a warning if the folder has lists of assignments that this program does not read. */
+export function ignoredListsWarning(folder: string): string | undefined {
 	const names = readdirSync(folder);
-	if (!hasWorktodo(folder)) return names.filter((name) => SIMILAR_LIST.test(name));
-	const hasLines = (name: string): boolean => Worktodo.read(readText(join(folder, name))).assignments.length > 0;
-	return names.filter((name) => LIST_OF_PRPLL.test(name) && attempt(() => hasLines(name), false));
+	if (!hasWorktodo(folder)) {
+		const similar = names.filter((name) => SIMILAR_LIST.test(name)).join(", ");
+		return similar === "" ? undefined : `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
+	}
+	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).assignments.length > 0;
+	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
+	if (started === "") return undefined;
+	return `${started} has work that PRPLL began, which gimps-node ignores: rename the file to worktodo.add if PRPLL is no longer running`;
+}
+
+/** Looks for the file with the number that a certificate squares. problem: why the file cannot be used yet. fingerprint: changes with the file. */
+export function findStartValue(folder: string, { exponent }: CertAssignment): { file: string; fingerprint: string; problem?: string } {
+	const file = join(folder, `M${exponent}.cert`);
+	const { size, mtimeMs = 0 } = statSync(file, { throwIfNoEntry: false }) ?? {};
+	const found = { file, fingerprint: `${size} ${mtimeMs}` };
+	const expected = Math.ceil(exponent / 8);
+	if (size === expected || size === MD5_DIGITS + expected) return found;
+	const isDownloading = size === undefined || (size < expected && Date.now() - mtimeMs < DOWNLOAD_STALL_MS);
+	if (isDownloading) return { ...found, problem: `waits for its start value, ${file}` };
+	return { ...found, problem: `waits: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5` };
 }
 
 /** Deletes temporary files of a killed process. Safe because only one gimps-node works in a folder, and no computation has started yet. */
-export function removeUnfinishedFiles(folder: string, dataDir: string): void {
-	const places = [
+export function removeTemporaryFiles(folder: string, dataDir: string): void {
+	const patterns = [
 		[folder, /^worktodo\.(txt|adding)\.new$|\.txt\.lck\.new$/],
 		[join(folder, "proof"), /\.(new|tmp)$/],
 		[dataDir, /\.(new|tmp)$/],
 	] as const;
-	for (const [place, unfinished] of places)
-		for (const name of existsSync(place) ? readdirSync(place) : []) if (unfinished.test(name)) rmSync(join(place, name), { force: true });
+	for (const [dir, pattern] of patterns)
+		for (const name of existsSync(dir) ? readdirSync(dir) : []) if (pattern.test(name)) rmSync(join(dir, name), { force: true });
 }
 
 /** Throws EngineError if worktodo.txt is a link into a folder that does not exist, for example on a disk that is not mounted. */
@@ -47,7 +68,7 @@ export function checkLink(folder: string): void {
 }
 
 /** Throws the system's error if files are not writable, for example after a run as root. */
-export function checkAccess(folder: string, dataDir: string): void {
+export function checkWritable(folder: string, dataDir: string): void {
 	const worktodo = join(folder, "worktodo.txt");
 	// A worktodo.txt that belongs to this user can be replaced, whatever its permissions are.
 	const isOurs = statSync(worktodo, { throwIfNoEntry: false })?.uid === process.getuid?.();

@@ -1,5 +1,5 @@
-// Results as the JSON lines that GIMPS's programs write, with the same fields in the same order. The program's name is always our own, and the
-// secret security code of Prime95 is never imitated.
+// Formats results as the JSON lines that GIMPS's programs write and its server accepts, with the same fields in the same order. The program's name is
+// always our own, and Prime95's secret security code is never imitated.
 import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
 import type { Certificate, FactorResult, ProofSummary, ProofVerdict, ResidueResult, TestKind, TestResult } from "../engine/engine.ts";
@@ -19,10 +19,7 @@ export interface GimpsResultOptions {
 	readonly aid?: string | undefined;
 }
 
-/**
- * A result line. Its `status` is P (prime), C (composite), F (a factor was found) or NF (none was found). JSON.stringify leaves out fields that are
- * undefined.
- */
+/** A result line. Its `status` is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined fields are left out of the JSON. */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
 export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}): GimpsResult {
@@ -30,23 +27,25 @@ export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}
 	const { exponent, prime } = result;
 	if ("factor" in result) {
 		const worktype = result.b1 === undefined ? "TF" : "P-1";
-		const searched = { ...boundsOf(result), factors: [result.factor], "fft-length": lengthOf(result) };
-		return { status: "F", exponent, worktype, ...searched, ...originOf(options) };
+		const searched = { ...boundFields(result), factors: [result.factor], "fft-length": fftLength(result) };
+		return { status: "F", exponent, worktype, ...searched, ...commonFields(options) };
 	}
 	const isPrp = result.kind === "PRP";
+	const verdict = prime ? "P" : "C";
+	// GIMPS calls the final residue of a PRP test type 1, and an interim residue type 3.
+	const residueType = interim === undefined || interim === exponent ? 1 : 3;
 	return {
-		status: interim === undefined ? (prime ? "P" : "C") : undefined,
+		status: interim === undefined ? verdict : undefined,
 		exponent,
 		worktype: isPrp ? "PRP-3" : "LL",
 		iterations: interim,
 		res64: result.res64,
-		// The residue after the last squaring is that of the whole test, which is of type 1.
-		"residue-type": isPrp ? (interim === undefined || interim === exponent ? 1 : 3) : undefined,
+		"residue-type": isPrp ? residueType : undefined,
 		res2048: prime ? undefined : result.res2048,
-		"fft-length": lengthOf(result),
+		"fft-length": fftLength(result),
 		"shift-count": result.shift,
-		"error-code": errorCodeOf(result),
-		...originOf(options, {
+		"error-code": errorCode(result),
+		...commonFields(options, {
 			errors: isPrp ? { gerbicz: result.failedChecks ?? 0 } : undefined,
 			proof: result.proof === undefined ? undefined : proofFields(result.proof),
 		}),
@@ -65,7 +64,7 @@ export function gimpsProofVerdict(verdict: ProofVerdict): GimpsResult {
 		refusal: refusal ?? undefined,
 		res64: isValid ? res64 : undefined,
 		"residue-type": isValid ? residueType : undefined,
-		...originOf(),
+		...commonFields(),
 		proof: { ...proofFields(verdict.proof), multiplicity: multiplicity === 1 ? undefined : multiplicity },
 	};
 }
@@ -77,10 +76,10 @@ export function gimpsCertificate(certificate: Certificate, options: GimpsResultO
 		worktype: "Cert",
 		"sha3-hash": sha3,
 		squarings,
-		"fft-length": lengthOf(certificate),
+		"fft-length": fftLength(certificate),
 		"shift-count": shift,
-		"error-code": errorCodeOf(certificate),
-		...originOf(options, { errors: { gerbicz: failedChecks } }),
+		"error-code": errorCode(certificate),
+		...commonFields(options, { errors: { gerbicz: failedChecks } }),
 	};
 }
 
@@ -93,10 +92,14 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 	const common = { status: factor === null ? "NF" : "F", exponent, worktype: method };
 	const factors = factor === null ? undefined : [factor];
 	// The server computes the credit for P-1 from the transform length.
-	if (method === "P-1") return { ...common, ...boundsOf(result), factors, "fft-length": lengthOf(result), ...originOf(options) };
-	// The bound is a logarithm, so a whole number of bits can be slightly too small.
-	const searched = { bitlo: Math.floor(result.from), bithi: Math.floor(result.bits + 1e-9), rangecomplete: factor === null };
-	return withChecksum({ ...common, ...searched, factors, ...originOf(options), os: OPERATING_SYSTEM });
+	if (method === "P-1") return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
+	const searched = { bitlo: Math.floor(result.from), bithi: wholeBits(result.bits), rangecomplete: factor === null };
+	return withChecksum({ ...common, ...searched, factors, ...commonFields(options), os: OPERATING_SYSTEM });
+}
+
+/** Rounds down the bound of trial factoring. It is computed as a logarithm, so a rounding error can put it just below a whole number. */
+export function wholeBits(bits: number): number {
+	return Math.floor(bits + 1e-9);
 }
 
 const OPERATING_SYSTEM = {
@@ -110,23 +113,20 @@ interface TrialFactoringResult extends GimpsResult {
 	readonly os: typeof OPERATING_SYSTEM;
 }
 
-/**
- * Adds the checksum that GIMPS's server requires for trial factoring since 2026. mfaktc 0.24 defined it: the CRC-32 of these fields, with empty
- * places for fields of other kinds of work.
- */
+/** Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined it. The empty fields belong to other kinds of work. */
 function withChecksum(line: GimpsResult): GimpsResult {
 	const { exponent, factors = [], bitlo, bithi, rangecomplete, program, os, timestamp } = line as TrialFactoringResult;
 	const search = [exponent, "TF", factors.join(), "", bitlo, bithi, Number(rangecomplete), "", ""];
 	const text = [...search, program.name, program.version, "", "", os.os, os.architecture, timestamp].join(";");
-	return { ...line, checksum: { version: 1, checksum: hexDigits(crc32(text)) } };
+	return { ...line, checksum: { version: 1, checksum: toHex32(crc32(text)) } };
 }
 
-/** A result that a node has stored in its signed log, which has fewer fields than the node that computed it knew. */
+/** Formats a result from a node's database, which stores fewer details than the engine reports. */
 export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOptions): GimpsResult {
 	const { exponent } = record;
 	if (record.kind === "factor") {
 		const worktype = record.b1 === undefined ? "TF" : "P-1";
-		return { status: "F", exponent, worktype, b1: record.b1, factors: [record.factor], ...originOf(options) };
+		return { status: "F", exponent, worktype, b1: record.b1, factors: [record.factor], ...commonFields(options) };
 	}
 	const { kind, res64, shift, isByProof } = record;
 	const isPrp = kind === "PRP";
@@ -139,39 +139,36 @@ export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOpti
 		res64,
 		"residue-type": isPrp ? 1 : undefined,
 		"shift-count": isByProof === true ? undefined : shift,
-		...originOf(options),
+		...commonFields(options),
 	};
 }
 
-function lengthOf({ transformLength = 0 }: { readonly transformLength?: number }): number | undefined {
+function fftLength({ transformLength = 0 }: { readonly transformLength?: number }): number | undefined {
 	return transformLength > 0 ? transformLength : undefined;
 }
 
 /**
  * Error counts in Prime95's layout: failed Jacobi checks in bits 4 to 7, round-off errors in bits 8 to 13, failed Gerbicz checks in bits 20 to 23.
- * Each count stops at the largest value of its field. GIMPS's server judges Lucas-Lehmer tests by them.
+ * Each count is capped to fit its bits. GIMPS's server uses them to judge how reliable a Lucas-Lehmer test is.
  */
-function errorCodeOf({
-	kind,
-	errors,
-	failedChecks = 0,
-}: Pick<ResidueResult, "errors" | "failedChecks"> & { readonly kind?: TestKind }): string {
+function errorCode(result: Pick<ResidueResult, "errors" | "failedChecks"> & { readonly kind?: TestKind }): string {
+	const { kind, errors, failedChecks = 0 } = result;
 	const checks = Math.min(failedChecks, 0xf) << (kind === "LL" ? 4 : 20);
 	const roundOff = Math.min(errors - failedChecks, 0x3f) << 8;
-	return hexDigits(checks | roundOff);
+	return toHex32(checks | roundOff);
 }
 
-function hexDigits(number: number): string {
+function toHex32(number: number): string {
 	return number.toString(16).toUpperCase().padStart(8, "0");
 }
 
 /** B2 is left out if there was no second stage. */
-function boundsOf({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: number }): GimpsResult {
+function boundFields({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: number }): GimpsResult {
 	return { b1: b1 > 0 ? b1 : undefined, b2: b2 > b1 ? b2 : undefined };
 }
 
-/** Program, time (UTC) and credit. GIMPS's programs write some details between the time and the credit. */
-function originOf({ time = new Date(), user, computer, aid }: GimpsResultOptions = {}, details: GimpsResult = {}): GimpsResult {
+/** The fields that end most lines: program, time (UTC), and who gets the credit. `details` go after the time, as in GIMPS's programs. */
+function commonFields({ time = new Date(), user, computer, aid }: GimpsResultOptions = {}, details: GimpsResult = {}): GimpsResult {
 	const timestamp = time.toISOString().slice(0, 19).replace("T", " ");
 	return { program: { name: "gimps-node", version: VERSION }, timestamp, ...details, user, computer, aid };
 }
@@ -194,7 +191,7 @@ export function completes(assignment: Assignment, line: string): boolean {
 	const { exponent, status, worktype } = result;
 	if (Number(exponent) !== assignment.exponent) return false;
 	if (status === "F") return true;
-	const isAtLeast = (name: string, least: number): boolean => Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= least;
+	const isAtLeast = (name: string, min: number): boolean => Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
 	if (assignment.type === "test") return worktype === "LL" || String(worktype).startsWith("PRP-");
 	if (worktype !== assignment.type) return false;
 	if (assignment.type === "TF") return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);

@@ -1,18 +1,17 @@
-// Reads and changes text files that people and other programs change as well. A file keeps its encoding, permissions and owner, and all links to it.
-// Changes are on the disk when a function returns, except those of cutText(), after which the caller appends a text. The caller holds the file's lock
-// (file-lock.ts).
+// Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, permissions and owner, and all links to it.
+// Changes are synced to disk, except those of truncateText(). The caller must hold the file's lock (file-lock.ts).
 import { existsSync, realpathSync, statSync, truncateSync } from "node:fs";
 import { dirname } from "node:path";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
-import { type ByteString, formatOf, fromByteString } from "./byte-string.ts";
+import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
 /** Errors for files that can be written but not replaced: the file is a mount point, or its folder is not writable. */
 const NOT_REPLACEABLE = new Set(["EBUSY", "EXDEV", "EACCES", "EPERM", "EROFS"]);
 
-/** The content of a journal: the bytes of a file before and after it is overwritten, as strings in Node's encoding "latin1". */
-interface Overwriting {
+/** The bytes of a file before and after it is overwritten, in Node's encoding "latin1". */
+interface RedoLog {
 	readonly before: string;
 	readonly after: string;
 }
@@ -20,38 +19,38 @@ interface Overwriting {
 /** Returns "" if there is no file. */
 export function readText(path: string): ByteString {
 	const bytes = readBytes(path);
-	return formatOf(bytes).decode(bytes);
+	return codecFor(bytes).decode(bytes);
 }
 
-/** Reads a JSON file of this program. undefined: there is none. Throws EngineError if it is damaged. */
+/** Reads one of this program's JSON files; undefined if it does not exist. Throws EngineError if it is damaged. */
 export function readJson(path: string): unknown {
 	const text = fromByteString(readText(path));
 	try {
 		return text === "" ? undefined : JSON.parse(text);
 	} catch {
-		throw new EngineError(`${path} is damaged: save what you can read of results in it, delete it, and start again`);
+		throw new EngineError(`${path} is damaged: copy any results that you can still read in it, delete it, and start again`);
 	}
 }
 
 export function appendText(path: string, text: ByteString): void {
-	const isNew = statSync(path, { throwIfNoEntry: false }) === undefined;
-	writeFileSync(path, formatOf(readBytes(path)).encode(text), { flag: "a", flush: true });
+	const isNew = !existsSync(path);
+	writeFileSync(path, codecFor(readBytes(path)).encode(text), { flag: "a", flush: true });
 	if (isNew) syncFolderSync(dirname(path));
 }
 
 /** Truncates the text, as readText() returns it, to this length. */
-export function cutText(path: string, length: number): void {
-	truncateSync(path, encodedLike(readBytes(path), readText(path).slice(0, length)).length);
+export function truncateText(path: string, length: number): void {
+	truncateSync(path, encodeLike(readBytes(path), readText(path).slice(0, length)).length);
 }
 
 /**
- * Replaces a file's text, atomically if possible. A mount point can only be overwritten, and so is a file with several hard links, because its other names
- * would keep the old text. The change is then written to the file `journal` first, by which finishReplacing() completes it after a crash.
+ * Replaces a file's text, atomically if possible. Some files must be overwritten in place: a mount point, or a file with several hard links, whose other
+ * names would keep the old text. In that case the change is first written to the file `redoLog`, so that finishReplacing() can complete it after a crash.
  */
-export function replaceText(path: string, text: ByteString, journal: string): void {
+export function replaceText(path: string, text: ByteString, redoLog: string): void {
 	const before = readBytes(path);
-	const after = encodedLike(before, text);
-	const target = realPath(path);
+	const after = encodeLike(before, text);
+	const target = ifPresent(() => realpathSync(path)) ?? path;
 	const stats = statSync(target, { throwIfNoEntry: false });
 	const hasHardLinks = stats !== undefined && stats.nlink > 1;
 	try {
@@ -59,32 +58,27 @@ export function replaceText(path: string, text: ByteString, journal: string): vo
 	} catch (error) {
 		if (stats === undefined || !NOT_REPLACEABLE.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
 	}
-	const change: Overwriting = { before: before.toString("latin1"), after: after.toString("latin1") };
-	writeAtomicallySync(journal, JSON.stringify(change));
-	finishReplacing(path, journal);
+	const change: RedoLog = { before: before.toString("latin1"), after: after.toString("latin1") };
+	writeAtomicallySync(redoLog, JSON.stringify(change));
+	finishReplacing(path, redoLog);
 }
 
-/** Overwrites a file as its journal says, and deletes the journal. If somebody else has changed the file since the journal was written, it stays as it is. */
-export function finishReplacing(path: string, journal: string): void {
-	const change = readJson(journal) as Overwriting | undefined;
+/** Applies the redo log, if there is one, and deletes it. If another program has changed the file since the log was written, the file is left as it is. */
+export function finishReplacing(path: string, redoLog: string): void {
+	const change = readJson(redoLog) as RedoLog | undefined;
 	if (change === undefined) return;
 	const { before, after } = change;
-	const now = readBytes(path).toString("latin1");
+	const current = readBytes(path).toString("latin1");
 	// An interrupted overwrite leaves a file in which each byte is that of the old content or that of the new one.
-	const isOurs =
+	const isUntouchedByOthers =
 		existsSync(path) &&
-		now.length >= Math.min(before.length, after.length) &&
-		Array.from(now).every((byte, at) => byte === before[at] || byte === after[at]);
-	if (isOurs) {
-		truncateSync(path, Math.min(now.length, after.length));
+		current.length >= Math.min(before.length, after.length) &&
+		Array.from(current).every((byte, i) => byte === before[i] || byte === after[i]);
+	if (isUntouchedByOthers) {
+		truncateSync(path, Math.min(current.length, after.length));
 		writeFileSync(path, after, { encoding: "latin1", flag: "r+", flush: true });
 	}
-	rmSync(journal, { force: true });
-}
-
-/** Resolves symbolic links. If their target is missing, writing to the path creates it. */
-function realPath(path: string): string {
-	return ifPresent(() => realpathSync(path)) ?? path;
+	rmSync(redoLog, { force: true });
 }
 
 function readBytes(path: string): Buffer {
@@ -100,8 +94,8 @@ function ifPresent<T>(read: () => T): T | undefined {
 	}
 }
 
-/** Encodes a text as the present file is encoded. */
-function encodedLike(present: Buffer, text: ByteString): Buffer {
-	const { mark, encode } = formatOf(present);
-	return Buffer.concat([mark, encode(text)]);
+/** Encodes a text in the encoding of an existing file. */
+function encodeLike(existing: Buffer, text: ByteString): Buffer {
+	const { bom, encode } = codecFor(existing);
+	return Buffer.concat([bom, encode(text)]);
 }

@@ -1,76 +1,95 @@
-// The content of worktodo.txt, a list of assignments. A change keeps every byte of all other lines, because texts are byte strings (see byte-string.ts).
-// Pure.
-import { type Assignment, placesOf, type Reading, readLine, type Refused } from "./assignment.ts";
+// The content of worktodo.txt, the list of assignments, as an immutable value. Removing or replacing a line preserves every byte of the other lines (see
+// byte-string.ts). Users and other programs edit the file during the weeks that a test takes, so a line is identified by a key, not by its position. Pure.
+import { type Assignment, parseLine, Refusal } from "./assignment.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 
-/** Matches a line with its terminator, of any system. PowerShell's >> appends UTF-16, with a zero byte after each character. */
+/** Matches a line with its terminator: LF, CR or CRLF. PowerShell's >> appends UTF-16, which puts a zero byte between CR and LF. */
 // oxlint-disable-next-line no-control-regex
 const LINES = /[^\r\n]*(?:\r\u0000?\n|\r|\n)|[^\r\n]+$/g;
 
-/** The content of a work file. Immutable: changes return a new one. */
+type ParseCache = Map<ByteString, Assignment | Refusal | undefined>;
+
 export class Worktodo {
 	readonly text: ByteString;
 	readonly assignments: readonly Assignment[];
 	readonly #lines: readonly ByteString[];
-	/** A cache of all lines that were ever parsed, shared with earlier and later contents of the same file: parsing 10,000 lines takes most of a second. */
-	readonly #readings: Map<string, Reading | undefined>;
-	/** The assignment of each line, undefined for comments and refused lines. */
-	readonly #byLine: readonly (Assignment | undefined)[];
+	/** Shared by all versions of the same file, because parsing 10,000 lines takes most of a second. */
+	readonly #cache: ParseCache;
+	/** The assignment in each line; undefined for comments and refused lines. */
+	readonly #assignmentByLine: readonly (Assignment | undefined)[];
 
-	private constructor(text: ByteString, readings: Map<string, Reading | undefined>) {
+	/** previous: an earlier version of the same file. Its lines are not parsed again. */
+	constructor(text: ByteString, previous?: Worktodo) {
 		this.text = text;
 		this.#lines = text.match(LINES) ?? [];
-		this.#readings = readings;
-		// A substring would keep the whole text in memory, so the cache gets a copy.
-		for (const line of this.#lines)
-			if (!readings.has(line)) readings.set(Buffer.from(line, "latin1").toString("latin1"), readLine(shown(line)));
-		this.#byLine = this.#lines.map((line) => {
-			const reading = readings.get(line);
-			return reading !== undefined && "assignment" in reading ? reading.assignment : undefined;
+		this.#cache = previous === undefined ? new Map() : previous.#cache;
+		this.#assignmentByLine = this.#lines.map((line) => {
+			// A substring would keep the whole text in memory, so the cache gets a copy of the line.
+			if (!this.#cache.has(line)) this.#cache.set(Buffer.from(line, "latin1").toString("latin1"), parseLine(toReadable(line)));
+			const parsed = this.#cache.get(line);
+			return parsed instanceof Refusal ? undefined : parsed;
 		});
-		this.assignments = this.#byLine.filter((assignment) => assignment !== undefined);
+		this.assignments = this.#assignmentByLine.filter((assignment) => assignment !== undefined);
 	}
 
-	/** earlier: a previous content of the file. Its lines are not parsed again, which saves time for long lists. */
-	static read(text: ByteString, earlier?: Worktodo): Worktodo {
-		if (text === earlier?.text) return earlier;
-		return new Worktodo(text, earlier === undefined ? new Map() : earlier.#readings);
-	}
-
-	/** Lines that cannot be done, each with the reason. */
-	get refused(): readonly (Refused & { readonly line: string })[] {
+	/** The lines that this program cannot do. */
+	get refused(): readonly { readonly line: string; readonly refusal: Refusal }[] {
 		return this.#lines.flatMap((line) => {
-			const reading = this.#readings.get(line);
-			return reading !== undefined && "refused" in reading ? [{ line: shown(line).trim(), ...reading }] : [];
+			const parsed = this.#cache.get(line);
+			return parsed instanceof Refusal ? [{ line: toReadable(line).trim(), refusal: parsed }] : [];
 		});
 	}
 
-	/** True if a line mentions this exponent, even a refused one. */
+	/** Whether any line except a comment contains this exponent, even a refused line. */
 	mentions(exponent: number): boolean {
-		return this.#lines.some((line) => this.#readings.get(line) !== undefined && new RegExp(`\\b${exponent}\\b`).test(line));
+		return this.#lines.some((line) => this.#cache.get(line) !== undefined && new RegExp(`\\b${exponent}\\b`).test(line));
 	}
 
-	/** The lines that ask for the same work as this key (keyOf), as they are now, the best match first. */
-	linesOf(key: string): readonly Assignment[] {
-		return placesOf(key, this.#byLine).flatMap((at) => this.#byLine[at] ?? []);
+	/** Returns the assignments that match the key, the best match first. */
+	matching(key: string): readonly Assignment[] {
+		return matchingIndexes(key, this.#assignmentByLine).map((index) => this.#assignmentByLine[index]!);
 	}
 
-	/** Removes the first of these lines, or replaces it. Changes nothing if there is none. */
-	replaced(key: string, by?: ByteString): Worktodo {
-		const [at] = placesOf(key, this.#byLine);
-		if (at === undefined) return this;
-		const end = /[\r\n]*$/.exec(this.#lines[at] ?? "")?.[0] ?? "";
-		return Worktodo.read(this.#lines.with(at, by === undefined ? "" : `${by}${end}`).join(""), this);
+	/** Replaces the line that best matches the key, if there is one. Without a replacement, the line is removed. */
+	replaced(key: string, replacement?: ByteString): Worktodo {
+		const [index] = matchingIndexes(key, this.#assignmentByLine);
+		if (index === undefined) return this;
+		const terminator = /[\r\n]*$/.exec(this.#lines[index]!)![0];
+		return new Worktodo(this.#lines.with(index, replacement === undefined ? "" : replacement + terminator).join(""), this);
 	}
 
 	appended(lines: ByteString): Worktodo {
-		const isComplete = this.text === "" || /[\r\n]$/.test(this.text);
-		return Worktodo.read(`${this.text}${isComplete ? "" : "\n"}${lines}`, this);
+		const isTerminated = this.text === "" || /[\r\n]$/.test(this.text);
+		return new Worktodo(`${this.text}${isTerminated ? "" : "\n"}${lines}`, this);
 	}
 }
 
-/** A line as people see it: decoded, and without control characters. */
-function shown(line: ByteString): string {
+/** Returns "keyword,id,exponent", followed by the parameters of the work. A test keeps its key when its line is updated after factoring. */
+export function keyOf(assignment: Assignment): string {
+	const key = `${assignment.keyword},${assignment.aid?.toUpperCase() ?? ""},${assignment.exponent}`;
+	if (assignment.type === "TF") return `${key},${assignment.from},${assignment.to ?? ""}`;
+	if (assignment.type === "P-1") return `${key},${JSON.stringify(assignment.bound)}`;
+	return assignment.type === "Cert" ? `${key},${assignment.squarings}` : key;
+}
+
+/** Returns the indexes of the lines that ask for the same work as the key: first those with exactly this key, then those with its keyword, then the rest. */
+export function matchingIndexes(key: string, lines: readonly (Assignment | undefined)[]): readonly number[] {
+	const [keyword, , exponent] = key.split(",");
+	const similarity = (index: number): number => Number(keyOf(lines[index]!) === key) + Number(lines[index]!.keyword === keyword);
+	return lines
+		.flatMap((line, index) => (line?.exponent === Number(exponent) && stablePart(keyOf(line)) === stablePart(key) ? [index] : []))
+		.toSorted((a, b) => similarity(b) - similarity(a));
+}
+
+/** Drops from a key what AutoPrimeNet, the client of GIMPS's server, may change in a line: the id, the kind of test, and the parameters of Pfactor. */
+function stablePart(key: string): string {
+	const [keyword = "", , exponent, ...parameters] = key.split(",");
+	if (/test|^doublecheck|^prp/i.test(keyword)) return `test,${exponent}`;
+	return [keyword, exponent, ...(keyword === "Pfactor" ? [] : parameters)].join(",");
+}
+
+/** Decodes a line, and removes control characters other than tabs. */
+function toReadable(line: ByteString): string {
 	// oxlint-disable-next-line no-control-regex
 	return fromByteString(line).replace(/[\u0000-\u0008\u000A-\u001F\u007F]/g, "");
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { progressLine } from "../../src/cli/progress.ts";
-import { duration } from "../../src/cli/terminal/duration.ts";
+import { duration } from "../../src/cli/terminal/format.ts";
 import type { TestProgress } from "../../src/engine/engine.ts";
 
 const PROGRESS: TestProgress = {
@@ -21,7 +21,7 @@ describe("the progress line", () => {
 		const line = progressLine({ stream: { isTTY: true, columns: 25, write: (text) => written.push(text) }, now: () => 0 });
 		line.show(PROGRESS);
 		line.show({ ...PROGRESS, iteration: 43121 });
-		line.say("a word");
+		line.log("a word");
 		expect(written).toEqual(["\r\u001B[KM86243 LL 25.00 %", "\r\u001B[KM86243 LL 50.00 %", "\r\u001B[K", "a word\n"]);
 	});
 
@@ -49,7 +49,7 @@ describe("the progress line", () => {
 		let now = 0;
 		const line = progressLine({ stream: { isTTY: true, write: (text) => written.push(text) }, now: () => now });
 		for (; now < 10_000; now += 500) line.show(PROGRESS);
-		line.say("a word");
+		line.log("a word");
 		vi.unstubAllEnvs();
 		expect(written).toEqual([expect.stringMatching(/^M86243 LL 25.00 %.*\n$/), "a word\n"]);
 	});

@@ -3,8 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { checkCluster, checkNode, CLUSTER_OPTIONS, DASHBOARD_OPTIONS, NODE_OPTIONS } from "../../src/config/options.ts";
-import { workerCount, environmentName, ignoredVariables, readConfig, UsageError } from "../../src/config/reading.ts";
+import { checkCluster, checkNode, CLUSTER_OPTIONS, NODE_OPTIONS } from "../../src/config/options.ts";
+import { environmentName, ignoredVariables, readConfig, UsageError } from "../../src/config/reading.ts";
+import { workerCount } from "../../src/config/values.ts";
+import { DASHBOARD_OPTIONS } from "../../src/cli/dashboard.ts";
 import { WORK_OPTIONS } from "../../src/cli/work/options.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 

@@ -5,7 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Input } from "../../src/node/events.ts";
 import { KnownLists } from "../../src/daemon/known-lists.ts";
-import type { Fact } from "../../src/gimps/known/list-table.ts";
+import type { Fact } from "../../src/gimps/known/list-parser.ts";
 import { KnownStore } from "../../src/gimps/known/known-store.ts";
 
 const FACTORED = [

@@ -45,6 +45,6 @@ test("an invalid key file, and an existing file for a new key, are refused in on
 	const missing = ground.run(["run", "--network-key", join(folder, "none.key")]);
 	expect(await missing.ended).toMatchObject({ code: 2 });
 	expect(missing.stderr).toMatch(
-		/^gimps-node: --network-key: must be a file that gimps-node key made \(there is no .*: check the name\), not ".*"; see .*\n$/,
+		/^gimps-node: --network-key: must be a file created with gimps-node key \(there is no .*: check the name\), not ".*"; see .*\n$/,
 	);
 });

@@ -119,7 +119,7 @@ test.skipIf(!hasScript)("the stack trace of an error is printed after the termin
 	writeFileSync(
 		file,
 		`import { openScreen } from "${screen}";
-const screen = openScreen({ resized: () => {}, left: () => {} });
+const screen = openScreen({ onRedraw: () => {}, onQuit: () => {} });
 screen.draw(["a picture"]);
 throw new Error("a bug");\n`,
 	);

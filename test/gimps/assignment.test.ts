@@ -1,17 +1,18 @@
 import { describe, expect, it } from "vitest";
-import { type Assignment, keyOf, lineOf, placesOf, readLine, serverId, type TestAssignment } from "../../src/gimps/assignment.ts";
+import { type Assignment, formatLine, parseLine, Refusal, serverId, type TestAssignment, Unsupported } from "../../src/gimps/assignment.ts";
+import { keyOf, matchingIndexes } from "../../src/gimps/worktodo.ts";
 
 const AID = "0123456789ABCDEF0123456789abcdef";
 
 function read(line: string): Assignment {
-	const reading = readLine(line);
-	if (reading === undefined || "refused" in reading) throw new Error(`${line}: ${reading?.refused ?? "a comment"}`);
-	return reading.assignment;
+	const parsed = parseLine(line);
+	if (parsed === undefined || parsed instanceof Refusal) throw new Error(`${line}: ${parsed?.message ?? "a comment"}`);
+	return parsed;
 }
 
 function refusal(line: string): { readonly reason?: string; readonly isForOthers?: boolean } {
-	const reading = readLine(line);
-	return reading !== undefined && "refused" in reading ? { reason: reading.refused, isForOthers: reading.isForOthers } : {};
+	const parsed = parseLine(line);
+	return parsed instanceof Refusal ? { reason: parsed.message, isForOthers: parsed instanceof Unsupported } : {};
 }
 
 /** Assignments for LL tests, PRP tests, trial factoring, P-1 and certificates, as read() returns them. */
@@ -93,7 +94,7 @@ describe("a line of a work file", () => {
 
 	it.each(["", "  ", "; a word", "# 5", "[Worker #1]", "// Test=61", ";;MOVED;;[Worker #5]", "\r", "12=3", "  2026: my lines"])(
 		"%j is a comment",
-		(line) => expect(readLine(line)).toBeUndefined(),
+		(line) => expect(parseLine(line)).toBeUndefined(),
 	);
 
 	it("has a GIMPS id only if there are 32 hexadecimal digits", () => {
@@ -115,13 +116,13 @@ describe("a line of a work file", () => {
 		["Test", "not an assignment"],
 		["Test=", "no exponent"],
 		["Test=86244", "not a prime exponent"],
-		["Test=2", "from 3 up"],
+		["Test=2", "of at least 3"],
 		["Test=999999999989", "too large"],
 		["Test=86243,x,0", 'its bits must be a number, not "x"'],
 		["Test=86243,64,1 ; mine", 'its field for P-1 must be a number, not "1 ; mine"'],
 		["Test=M86243", '"M86243" is not an exponent'],
 		["Test=M86243,61,1", '"M86243" is not an exponent'],
-		["Test=86243,64,1,9", "more fields"],
+		["Test=86243,64,1,9", "too many fields"],
 		// The rest of a line that was copied incompletely.
 		[`Test=${AID.slice(1)},86243,64,1`, "its id has 31 hex digits, not 32"],
 		[`${AID},86243,64,1`, "not an assignment"],
@@ -179,8 +180,8 @@ describe("a line of a work file", () => {
 			"B1=20000,B2=600000;PRP=N/A,1,2,86243,-1,64,1",
 		]) {
 			const before = read(line) as TestAssignment;
-			expect(lineOf(before)).toBe(line);
-			const after = lineOf({ ...before, tfBits: 66, testsSaved: 0 });
+			expect(formatLine(before)).toBe(line);
+			const after = formatLine({ ...before, tfBits: 66, testsSaved: 0 });
 			expect(read(after)).toMatchObject({ tfBits: 66, testsSaved: 0, aid: before.aid });
 			expect(after).not.toContain("B1=");
 			expect(keyOf(read(after))).toBe(keyOf(before));
@@ -204,5 +205,5 @@ describe("a line of a work file", () => {
 		[`Test=${AID},86243`, [`Test=${AID},86249`, `Factor=${AID},86243,20,21`, `Pfactor=${AID},1,2,86243,-1,20,1`], undefined],
 		["Factor=86243,20,21", ["Factor=86243,21,22"], undefined],
 		["Cert=1,2,86243,-1,5", ["Cert=1,2,86243,-1,6"], undefined],
-	])("%s is found again in %j", (line, lines, place) => expect(placesOf(keyOf(read(line)), lines.map(read))[0]).toBe(place));
+	])("%s is found again in %j", (line, lines, index) => expect(matchingIndexes(keyOf(read(line)), lines.map(read))[0]).toBe(index));
 });

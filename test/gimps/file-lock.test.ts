@@ -6,23 +6,23 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { withFileLock } from "../../src/gimps/file-lock.ts";
 import { until } from "../end-to-end/until.ts";
 
-describe("the lock beside a file", () => {
+describe("the lock of a file", () => {
 	let folder = "";
-	const said: string[] = [];
+	const logged: string[] = [];
 	const path = (): string => join(folder, "worktodo.txt");
 	const lock = (): string => `${path()}.lck`;
 	const locked = (options: { readonly signal?: AbortSignal } = {}): Promise<boolean> =>
-		withFileLock(path(), () => existsSync(lock()), { ...options, say: (line) => said.push(line) });
+		withFileLock(path(), { ...options, log: (line) => logged.push(line) }, () => existsSync(lock()));
 
 	beforeEach(async () => {
 		folder = await mkdtemp(join(tmpdir(), "file-lock-"));
-		said.length = 0;
+		logged.length = 0;
 	});
 	afterEach(() => rm(folder, { recursive: true }));
 
 	it("exists only during the action, also if that fails", async () => {
 		expect(await locked()).toBe(true);
-		const failed = withFileLock(path(), () => expect.fail("of the action"), { say: () => {} });
+		const failed = withFileLock(path(), { log: () => {} }, () => expect.fail("of the action"));
 		await expect(failed).rejects.toThrow("of the action");
 		expect(await readdir(folder)).toEqual([]);
 	});
@@ -44,14 +44,14 @@ describe("the lock beside a file", () => {
 			const waiting = locked();
 			for (const [seconds, line] of [
 				[3, `waiting for another program to delete ${lock()}`],
-				[900, `delete it if no program works on ${path()}`],
+				[900, `delete it if no program is using ${path()}`],
 			] as const) {
 				vi.advanceTimersByTime(seconds * 1_000);
-				await until("it says so", () => said.at(-1)?.includes(line));
+				await until("it says so", () => logged.at(-1)?.includes(line));
 			}
 			expect(await readdir(folder)).toEqual(["worktodo.txt.lck"]);
 			await rm(lock());
-			expect([await waiting, said.length]).toEqual([true, 2]);
+			expect([await waiting, logged.length]).toEqual([true, 2]);
 		} finally {
 			vi.useRealTimers();
 		}
@@ -73,6 +73,6 @@ describe("the lock beside a file", () => {
 	});
 
 	it("fails if the folder does not exist", async () => {
-		await expect(withFileLock(join(folder, "none", "file"), () => 0, { say: () => {} })).rejects.toThrow("ENOENT");
+		await expect(withFileLock(join(folder, "none", "file"), { log: () => {} }, () => 0)).rejects.toThrow("ENOENT");
 	});
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 
 const folder = process.argv[2] ?? "";
-const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), say: console.log, forget: () => Promise.resolve() });
+const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log: console.log, deleteSaves: () => Promise.resolve() });
 await work.recover();
 const { assignments } = await work.read();
 console.log("ready");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 
 const folder = process.argv[2] ?? "";
-const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), say: console.log, forget: () => Promise.resolve() });
+const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log: console.log, deleteSaves: () => Promise.resolve() });
 console.log("started");
 await work.recover();
 for (;;) {
@@ -16,7 +16,7 @@ for (;;) {
 		next,
 		{ exponent, part: isFirst ? "factors" : "whole" },
 		{
-			done: isFirst ? { tfBits: 9, testsSaved: next.testsSaved } : undefined,
+			factoringDone: isFirst ? { tfBits: 9, testsSaved: next.testsSaved } : undefined,
 		},
 	);
 }

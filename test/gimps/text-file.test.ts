@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { diskObstacle } from "../end-to-end/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
-import { appendText, cutText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
+import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
 
 describe("a text file that others change too", () => {
 	let folder = "";
@@ -25,13 +25,13 @@ describe("a text file that others change too", () => {
 	])("in %s is read, and keeps its encoding", async (_, bytes) => {
 		await writeFile(path("a"), bytes);
 		expect(fromByteString(readText(path("a")))).toBe(text);
-		replaceText(path("a"), readText(path("a")), path("journal"));
+		replaceText(path("a"), readText(path("a")), path("redo-log"));
 		expect(await readFile(path("a"))).toEqual(bytes);
 		appendText(path("a"), toByteString("; höl\n"));
 		expect(fromByteString(readText(path("a")))).toBe(`${text}; höl\n`);
-		cutText(path("a"), toByteString(text).length);
+		truncateText(path("a"), toByteString(text).length);
 		expect(await readFile(path("a"))).toEqual(bytes);
-		replaceText(path("a"), toByteString("Test=89\n"), path("journal"));
+		replaceText(path("a"), toByteString("Test=89\n"), path("redo-log"));
 		expect(fromByteString(readText(path("a")))).toBe("Test=89\n");
 	});
 
@@ -39,7 +39,7 @@ describe("a text file that others change too", () => {
 		const bytes = Buffer.from("; h\u00E4l\n", "latin1");
 		await writeFile(path("a"), bytes);
 		expect(fromByteString(readText(path("a")))).toBe("; h\u00E4l\n");
-		replaceText(path("a"), readText(path("a")), path("journal"));
+		replaceText(path("a"), readText(path("a")), path("redo-log"));
 		expect(await readFile(path("a"))).toEqual(bytes);
 	});
 
@@ -53,11 +53,11 @@ describe("a text file that others change too", () => {
 		await writeFile(path("elsewhere/list.txt"), "one\n");
 		await chmod(path("elsewhere/list.txt"), 0o640);
 		await symlink("elsewhere/list.txt", path("a"));
-		replaceText(path("a"), "two\n", path("journal"));
+		replaceText(path("a"), "two\n", path("redo-log"));
 		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual(["elsewhere/list.txt", "two\n"]);
 		expect((await stat(path("a"))).mode & 0o777).toBe(0o640);
 		await link(path("elsewhere/list.txt"), path("b"));
-		replaceText(path("a"), "3\n", path("journal"));
+		replaceText(path("a"), "3\n", path("redo-log"));
 		expect(await readFile(path("b"), "utf8")).toBe("3\n");
 		expect((await readdir(folder)).toSorted()).toEqual(["a", "b", "elsewhere"]);
 	});
@@ -71,8 +71,8 @@ describe("a text file that others change too", () => {
 		["before another program changed it", "Test=61\nTest=107\n", "Test=61\nTest=107\n"],
 	])("is completed if a process that overwrote it was killed %s", async (_, now, expected) => {
 		await writeFile(path("a"), now);
-		await writeFile(path("journal"), JSON.stringify({ before, after }));
-		finishReplacing(path("a"), path("journal"));
+		await writeFile(path("redo-log"), JSON.stringify({ before, after }));
+		finishReplacing(path("a"), path("redo-log"));
 		expect(await readFile(path("a"), "utf8")).toBe(expected);
 		expect(await readdir(folder)).toEqual(["a"]);
 	});
@@ -80,7 +80,7 @@ describe("a text file that others change too", () => {
 	it.skipIf(diskObstacle() !== undefined)("that is a mount point is overwritten", async () => {
 		await writeFile(path("a"), "Test=61\nTest=89\n");
 		const module = new URL("../../src/gimps/text-file.ts", import.meta.url).href;
-		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "journal");`;
+		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "redo-log");`;
 		const mount = 'mount --bind a a && exec "$@"';
 		const args = ["--mount", "sh", "-ec", mount, "sh", process.execPath, "--input-type=module", "--eval", replace];
 		expect(spawnSync("unshare", args, { cwd: folder, encoding: "utf8" })).toMatchObject({ status: 0, stderr: "" });

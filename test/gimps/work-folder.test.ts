@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { otherLists } from "../../src/gimps/folder-checks.ts";
+import { ignoredListsWarning } from "../../src/gimps/folder-checks.ts";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import { diskObstacle } from "../end-to-end/small-disk.ts";
 import { until } from "../end-to-end/until.ts";
@@ -19,8 +19,8 @@ const MOST_KILLS = isLong ? 20 : 8;
 
 describe("a folder with work", () => {
 	let folder = "";
-	const forgotten: number[] = [];
-	const dependencies = { say: () => {}, forget: (exponent: number) => Promise.resolve(void forgotten.push(exponent)) };
+	const deletedSaves: number[] = [];
+	const dependencies = { log: () => {}, deleteSaves: (exponent: number) => Promise.resolve(void deletedSaves.push(exponent)) };
 	const open = (signal?: AbortSignal): WorkFolder =>
 		new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), signal, ...dependencies });
 	const put = (name: string, text: string): Promise<void> => writeFile(join(folder, name), text, "latin1");
@@ -28,7 +28,7 @@ describe("a folder with work", () => {
 	const exponents = async (): Promise<number[]> => (await open().read()).assignments.map(({ exponent }) => exponent);
 
 	beforeEach(async () => {
-		forgotten.length = 0;
+		deletedSaves.length = 0;
 		folder = await mkdtemp(join(tmpdir(), "work-folder-"));
 		await mkdir(join(folder, "gimps-data"));
 	});
@@ -69,13 +69,13 @@ describe("a folder with work", () => {
 	/** Returns false if the process was killed, this many milliseconds after its start. */
 	async function isDoneBefore(ms: number | undefined): Promise<boolean> {
 		const child = spawn(process.execPath, [RECORDER, folder], { stdio: ["ignore", "pipe", "inherit"] });
-		let said = "";
+		let output = "";
 		child.stdout.setEncoding("utf8").on("data", (part: string) => {
-			said += part;
+			output += part;
 			if (part.includes("started") && ms !== undefined) setTimeout(() => child.kill("SIGKILL"), ms);
 		});
 		await new Promise((resolve) => child.on("close", resolve));
-		return said.includes("done");
+		return output.includes("done");
 	}
 
 	it("completes a result line that a power cut has truncated, and appends after those of other programs", async () => {
@@ -87,7 +87,7 @@ describe("a folder with work", () => {
 		await open().recover();
 		expect(await text("results.json.txt")).toBe('not ours, cut sho\n{"exponent":61}\n');
 		expect(await exponents()).toEqual([89]);
-		expect(forgotten).toEqual([61]);
+		expect(deletedSaves).toEqual([61]);
 	});
 
 	it.each([
@@ -146,7 +146,7 @@ describe("a folder with work", () => {
 		const [second] = (await work.read()).assignments;
 		await put("worktodo.txt", "");
 		await work.record(second!, { exponent: 89, user: "h\u00E4l" });
-		expect(forgotten).toEqual([61, 89]);
+		expect(deletedSaves).toEqual([61, 89]);
 		expect(await readFile(join(folder, "results.json.txt"), "utf8")).toBe('{"exponent":61}\n{"exponent":89,"user":"h\u00E4l"}\n');
 	});
 
@@ -228,7 +228,7 @@ describe("a folder with work", () => {
 		expect(await readdir(join(folder, "gimps-data"))).toEqual(["reserve"]);
 	});
 
-	it("names its notes file if that is damaged, and does not change it", async () => {
+	it("names its write-ahead log if that is damaged, and does not change it", async () => {
 		await put("gimps-data/recordings.json", '[{"key":"Test,,61","res');
 		await expect(open().recover()).rejects.toThrow(/recordings\.json is damaged: .*delete it/);
 		expect(await text("gimps-data/recordings.json")).toContain("Test,,61");
@@ -288,8 +288,8 @@ describe("a folder with work", () => {
 		const [first] = (await work.read()).assignments;
 		await put(`${name}.lck`, "");
 		const recorded = work.record(first!, { exponent: 61 });
-		// The process may be killed at any time, so results that wait for a while are written to the notes.
-		await until("it is noted", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
+		// The process may be killed at any time, so results that wait for a while are written to the write-ahead log.
+		await until("it is logged", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
 		stop.abort(new Error("enough"));
 		await expect(recorded).rejects.toThrow("enough");
 		expect([(await readdir(folder)).includes("results.json.txt"), await text("worktodo.txt")]).toEqual([false, "Test=61\n"]);
@@ -323,7 +323,7 @@ describe("a folder with work", () => {
 		const [first, second] = (await work.read()).assignments;
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		await put("worktodo.txt.lck", "");
-		const recorded = work.record(first!, { exponent: 61, worktype: "TF" }, { done: { tfBits: 30, testsSaved: 2 } });
+		const recorded = work.record(first!, { exponent: 61, worktype: "TF" }, { factoringDone: { tfBits: 30, testsSaved: 2 } });
 		await put("tmp8n3d", `Test=${AID},61,20,0\nDoubleCheck=${AID.replace("0", "F")},89,20,0\n`);
 		await rename(join(folder, "tmp8n3d"), join(folder, "worktodo.txt"));
 		await rm(join(folder, "worktodo.txt.lck"));
@@ -338,10 +338,14 @@ describe("a folder with work", () => {
 
 	it("names the lists of other programs if it has none itself, and always the work that PRPLL has started", async () => {
 		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"]) await put(name, "");
-		expect(otherLists(folder).toSorted()).toEqual(["worktodo (1).txt", "worktodo-0.txt", "worktodo.ini"]);
+		expect(/only (.*): rename/.exec(ignoredListsWarning(folder)!)?.[1]?.split(", ").toSorted()).toEqual([
+			"worktodo (1).txt",
+			"worktodo-0.txt",
+			"worktodo.ini",
+		]);
 		await put("worktodo.txt", "");
-		expect(otherLists(folder)).toEqual([]);
+		expect(ignoredListsWarning(folder)).toBeUndefined();
 		await put("worktodo-1.txt", "PRP=1,2,4409,-1,70,0\n");
-		expect(otherLists(folder)).toEqual(["worktodo-1.txt"]);
+		expect(ignoredListsWarning(folder)).toMatch(/^worktodo-1\.txt has work that PRPLL began/);
 	});
 });

@@ -33,13 +33,13 @@ describe("the workers of a folder", () => {
 	let stop = new AbortController();
 	let isPaused = false;
 	let workers: Workers;
-	let said: string[] = [];
+	let logged: string[] = [];
 	let ended: Promise<boolean> = Promise.resolve(true);
 
 	beforeEach(async () => {
 		folder = await mkdtemp(join(tmpdir(), "workers-"));
 		await mkdir(join(folder, "gimps-data"));
-		[engine, stop, isPaused, said] = [new EngineTwin({ parallel: 4 }), new AbortController(), false, []];
+		[engine, stop, isPaused, logged] = [new EngineTwin({ parallel: 4 }), new AbortController(), false, []];
 	});
 	afterEach(async () => {
 		stop.abort();
@@ -49,8 +49,8 @@ describe("the workers of a folder", () => {
 
 	async function start(lines: readonly string[], options: Partial<ConstructorParameters<typeof Workers>[0]> = {}): Promise<void> {
 		await writeFile(join(folder, "worktodo.txt"), `${lines.join("\n")}\n`);
-		const say = (line: string): void => void said.push(line);
-		const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), say, forget: () => engine.forget() });
+		const log = (line: string): void => void logged.push(line);
+		const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log, deleteSaves: () => engine.forget() });
 		await work.recover();
 		workers = new Workers({
 			workers: 2,
@@ -61,7 +61,7 @@ describe("the workers of a folder", () => {
 			folder: work,
 			isPaused: () => isPaused,
 			signal: stop.signal,
-			say,
+			log,
 			onProgress: () => {},
 			onResult: () => {},
 			...options,
@@ -76,9 +76,9 @@ describe("the workers of a folder", () => {
 		void workers.pause();
 	};
 	/** The numbers of the lines that are worked on, and the number of all lines. */
-	const places = (): string => {
-		const { begun, taken, free } = workers.lines;
-		return `${[...taken.values()].map(({ number, assignment }) => `${number}: ${assignment.exponent}`).join()} of ${begun + free.length}`;
+	const queue = (): string => {
+		const { started, running, waiting } = workers.queue;
+		return `${[...running.values()].map(({ number, assignment }) => `${number}: ${assignment.exponent}`).join()} of ${started + waiting.length}`;
 	};
 	const left = (): Promise<string> => readFile(join(folder, "worktodo.txt"), "utf8");
 	const results = async (): Promise<Record<string, unknown>[]> =>
@@ -90,13 +90,13 @@ describe("the workers of a folder", () => {
 	it("take one line each, in order, and never work on the same exponent twice at a time", async () => {
 		await start(["Test=13", "DoubleCheck=13", "Test=17", "Test=19"]);
 		await runs(13, 17);
-		expect(places()).toBe("1: 13,2: 17 of 4");
+		expect(queue()).toBe("1: 13,2: 17 of 4");
 		engine.finish(17);
 		await runs(13, 19);
-		expect(places()).toBe("1: 13,3: 19 of 4");
+		expect(queue()).toBe("1: 13,3: 19 of 4");
 		engine.finish(13);
 		await runs(19, 13);
-		expect(places()).toBe("3: 19,4: 13 of 4");
+		expect(queue()).toBe("3: 19,4: 13 of 4");
 		engine.finish(19);
 		engine.finish(13);
 		expect(await ended).toBe(true);
@@ -109,7 +109,7 @@ describe("the workers of a folder", () => {
 		await runs(13, 17);
 		engine.finish(13);
 		await runs(17);
-		await until("the first worker has no line", () => places() === "2: 17 of 2");
+		await until("the first worker has no line", () => queue() === "2: 17 of 2");
 	});
 
 	it("add new lines while all workers are busy, so that a second worktodo.add does not overwrite the first", async () => {
@@ -121,13 +121,13 @@ describe("the workers of a folder", () => {
 			await until("it is taken in", () => !existsSync(join(folder, "worktodo.add")));
 		}
 		expect(await left()).toBe("Test=13\nTest=17\nTest=19\nTest=no\nTest=31\n");
-		await until("the faulty line is named", () => said.some((line) => line.includes("Test=no")));
-		expect(places()).toBe("1: 13,2: 17 of 4");
+		await until("the faulty line is named", () => logged.some((line) => line.includes("Test=no")));
+		expect(queue()).toBe("1: 13,2: 17 of 4");
 		// While all workers have work, they do not wait for another program that has locked the list.
 		await writeFile(join(folder, "worktodo.txt.lck"), "");
 		await writeFile(join(folder, "worktodo.txt"), "Test=13\n");
 		await sleep(3_500);
-		expect(said.join()).not.toContain("waiting");
+		expect(logged.join()).not.toContain("waiting");
 		await rm(join(folder, "worktodo.txt.lck"));
 	});
 
@@ -144,7 +144,7 @@ describe("the workers of a folder", () => {
 		await rm(join(folder, "worktodo.txt.lck"));
 		await runs(17, 13);
 		expect(await left()).toBe(`PRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
-		expect(places()).toBe("2: 17,3: 13 of 3");
+		expect(queue()).toBe("2: 17,3: 13 of 3");
 		for (const exponent of [17, 13]) engine.finish(exponent);
 		expect([await ended, await left()]).toEqual([true, "; mine\n"]);
 		const found = (await results()).map(({ exponent, aid }) => `${String(exponent)} ${String(aid)}`);
@@ -203,7 +203,7 @@ describe("the workers of a folder", () => {
 		await start(["DoubleCheck=61"], { workers: 2 });
 		await runs(61);
 		engine.finish(61);
-		await until("it is confirmed", () => said.includes("M61 is prime, confirmed by a second run"));
+		await until("it is confirmed", () => logged.includes("M61 is prime, confirmed by a second run"));
 		await runs(61);
 		expect([await left(), (await results()).length]).toEqual(["DoubleCheck=61\n", 1]);
 		// If the first run was wrong, the correct result follows.
@@ -220,7 +220,7 @@ describe("the workers of a folder", () => {
 		await runs(13);
 		engine.finish(13);
 		expect(await ended).toBe(true);
-		expect(said.filter((line) => line.includes("left alone"))).toHaveLength(2);
+		expect(logged.filter((line) => line.includes("left alone"))).toHaveLength(2);
 		expect(await left()).toBe("ECM2=1,2,4451,-1,50000,5000000,3\n2026, my lines\n");
 	});
 
@@ -241,7 +241,7 @@ describe("the workers of a folder", () => {
 		await runs(17);
 		engine.finish(17);
 		expect(await ended).toBe(false);
-		expect(said.filter((line) => line.includes("it is broken"))).toHaveLength(1);
+		expect(logged.filter((line) => line.includes("it is broken"))).toHaveLength(1);
 		expect(await left()).toBe("Test=13\n");
 	});
 
@@ -250,14 +250,14 @@ describe("the workers of a folder", () => {
 		await start([`Test=${AID},13`, "Test=17"], { workers: 1 });
 		await runs(17);
 		expect(await left()).toBe("Test=17\n");
-		expect(said).toEqual([expect.stringContaining("is already in results.json.txt")]);
+		expect(logged).toEqual([expect.stringContaining("is already in results.json.txt")]);
 	});
 
 	it("wait for the complete start value of a certificate, and delete it at the end", async () => {
 		const file = join(folder, "M13.cert");
 		await start([`Cert=${AID},1,2,13,-1,5`, "Test=17"], { workers: 1 });
 		await runs(17);
-		expect(said).toEqual([`Cert of M13: waits for its start value, ${file}`]);
+		expect(logged).toEqual([`Cert of M13: waits for its start value, ${file}`]);
 		await writeFile(file, "x");
 		engine.finish(17);
 		expect(await ended).toBe(false);
@@ -277,10 +277,10 @@ describe("the workers of a folder", () => {
 		await writeFile(join(folder, "M13.cert"), new Uint8Array([3, 0]));
 		await writeFile(join(folder, "worktodo.txt"), `Test=17\nTest=19\nCert=${AID},1,2,13,-1,5\n`);
 		await runs(19, 13);
-		expect(places()).toBe("2: 19,1: 13 of 3");
+		expect(queue()).toBe("2: 19,1: 13 of 3");
 		engine.finish(13);
 		await runs(19, 17);
-		expect(places()).toBe("2: 19,3: 17 of 3");
+		expect(queue()).toBe("2: 19,3: 17 of 3");
 		for (const exponent of [19, 17]) engine.finish(exponent);
 		expect(await ended).toBe(true);
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([13, 19, 17]);
@@ -292,7 +292,7 @@ describe("the workers of a folder", () => {
 		pause();
 		await runs();
 		await writeFile(join(folder, "worktodo.add"), "Test=19\n");
-		await until("what is added is taken in", () => places() === "1: 13,2: 17 of 3");
+		await until("what is added is taken in", () => queue() === "1: 13,2: 17 of 3");
 		isPaused = false;
 		await runs(13, 17);
 		pause();
@@ -303,14 +303,14 @@ describe("the workers of a folder", () => {
 
 	it.each([
 		["was deleted", "Test=19\n"],
-		["stands below another", "Test=19\nTest=13\n"],
+		["was moved below another", "Test=19\nTest=13\n"],
 	])("continue after a pause with the line that they had started, although it %s in the meantime", async (_, list) => {
 		await start(["Test=13"], { workers: 1 });
 		await runs(13);
 		pause();
 		await runs();
 		await writeFile(join(folder, "worktodo.txt"), list);
-		await until("the list is read", () => places() === "1: 13 of 2");
+		await until("the list is read", () => queue() === "1: 13 of 2");
 		isPaused = false;
 		await runs(13);
 		engine.finish(13);

@@ -1,7 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { keyOf } from "../../src/gimps/assignment.ts";
-import { Worktodo } from "../../src/gimps/worktodo.ts";
+import { keyOf, Worktodo } from "../../src/gimps/worktodo.ts";
 
 const LINE = fc.constantFrom(
 	"Test=61",
@@ -20,13 +19,13 @@ describe("the text of a work file", () => {
 		await fc.assert(
 			fc.property(fc.array(LINE), fc.boolean(), (lines, isCut) => {
 				const text = lines.join("\n") + (isCut ? "" : "\n");
-				const worktodo = Worktodo.read(text);
+				const worktodo = new Worktodo(text);
 				for (const assignment of worktodo.assignments) {
 					const key = keyOf(assignment);
 					const after = worktodo.replaced(key).text;
-					expect(Worktodo.read(after).linesOf(key)).toHaveLength(worktodo.linesOf(key).length - 1);
-					expect(Worktodo.read(after).assignments).toHaveLength(worktodo.assignments.length - 1);
-					expect(Worktodo.read(after).refused).toEqual(worktodo.refused);
+					expect(new Worktodo(after).matching(key)).toHaveLength(worktodo.matching(key).length - 1);
+					expect(new Worktodo(after).assignments).toHaveLength(worktodo.assignments.length - 1);
+					expect(new Worktodo(after).refused).toEqual(worktodo.refused);
 					const start = commonStart(text, after);
 					expect(text.slice(0, start) + text.slice(start + text.length - after.length)).toBe(after);
 				}
@@ -36,18 +35,18 @@ describe("the text of a work file", () => {
 	});
 
 	it("keeps the position and the line end of a line that is replaced", () => {
-		expect(Worktodo.read("; one\r\nTest=61\r\nTest=127\r\n").replaced("Test,,61", "Test=61,20,1").text).toBe(
+		expect(new Worktodo("; one\r\nTest=61\r\nTest=127\r\n").replaced("Test,,61", "Test=61,20,1").text).toBe(
 			"; one\r\nTest=61,20,1\r\nTest=127\r\n",
 		);
 	});
 
 	it("adds lines correctly if the last one has no line end", () => {
-		expect(Worktodo.read("Test=61").appended("Test=127\n").text).toBe("Test=61\nTest=127\n");
-		expect(Worktodo.read("").appended("Test=127").text).toBe("Test=127");
+		expect(new Worktodo("Test=61").appended("Test=127\n").text).toBe("Test=61\nTest=127\n");
+		expect(new Worktodo("").appended("Test=127").text).toBe("Test=127");
 	});
 
 	it("starts after a byte-order mark", () => {
-		expect(Worktodo.read("\u00EF\u00BB\u00BFTest=61\n").assignments).toHaveLength(1);
+		expect(new Worktodo("\u00EF\u00BB\u00BFTest=61\n").assignments).toHaveLength(1);
 	});
 });
 

@@ -1,193 +1,180 @@
-// Draws the live view of a cluster as lines of text: a line for each prime with the nodes that have confirmed it, a line for each node with a problem,
-// and below them the latest events. Pure. The result never has more lines or columns than the terminal.
+// Renders the live view of a cluster (live-view.ts) as lines of text that fit the terminal. From top to bottom: a title, the primes found and which nodes
+// have confirmed each, long tests, nodes with a problem, and the latest events. Pure. The line of a prime looks like this:
+//
+//   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
 import stringWidth from "string-width";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
 import type { Find } from "../../http/finds.ts";
-import { duration } from "./duration.ts";
-import { type EventLog, eventLine, timeOfDay } from "./event-log.ts";
-import { sanitize, type Paint } from "./look.ts";
-import { fit, pad, type Size } from "./screen.ts";
+import { duration, plural } from "./format.ts";
+import type { EventLog } from "./event-log.ts";
+import { formatEvent, timeOfDay } from "./log-sentences.ts";
+import { pad, type Size, truncate } from "./screen.ts";
+import { type Paint, sanitize } from "./style.ts";
 
+/** A node of the cluster. Its `pid` is null while it is not running. */
 export interface Member extends ClusterNode {
 	readonly name: string;
 	/** The state that it reported last; null if it has not reported one since its start. */
 	readonly state: NodeState | null;
-	readonly answers: boolean;
+	readonly isReachable: boolean;
 }
 
 export interface ClusterView {
 	readonly dashboard: string;
 	readonly members: readonly Member[];
-	/** Oldest first. */
+	/** The primes that the nodes have found, oldest first. */
 	readonly finds: readonly Find[];
 	readonly log: EventLog;
+	/** After this much silence, a node is evicted by its peers. */
 	readonly staleAfterSeconds: number;
-	/** Shown in the upper right corner: how to end the cluster, or that it is ending. */
+	/** Shown in the upper right corner: how to stop the cluster, or that it is stopping. */
 	readonly hint: string;
 }
+
+/** `now` is in Unix milliseconds, while the times in finds and in the states of nodes are in Unix seconds. */
+type Frame = Size & { readonly paint: Paint; readonly now: number };
 
 const GAP = "  ";
 /** The title, and the empty lines below it and above the events. */
 const FIXED_LINES = 3;
-/** At least this many lines are kept free for events. */
-const EVENT_LINES_MIN = 4;
-const NAME_COLUMNS_MAX = 12;
-/** A silent node is shown after this share of the time after which its peers evict it. Peers normally send a PING after half of that time. */
-const SILENCE_SHOWN_FROM = 0.6;
-/** In larger clusters the tests of the single nodes are not shown, since they would take too many lines. */
-const NODES_WITH_TESTS_MAX = 4;
-/** A node that confirms a prime this much later was not running before, so the time says nothing about the network. */
-const CONFIRMED_TOGETHER_SECONDS = 600;
+const MIN_EVENT_LINES = 4;
+const MAX_NAME_COLUMNS = 12;
+/** A node's silence is shown from this share of staleAfterSeconds on. Up to 0.5 it is normal, since that is the default time between two PINGs. */
+const SILENCE_WARNING_SHARE = 0.6;
+/** In larger clusters the tests of the nodes would take too many lines. */
+const MAX_NODES_WITH_TESTS = 4;
+/** A node that confirms a prime later than this was probably not running before, so the time says nothing about the network. */
+const MAX_CONFIRMATION_SECONDS = 600;
+/** Shorter countdowns are not shown, because they would only flicker. */
+const MIN_COUNTDOWN_SECONDS = 5;
 const DAY_MS = 86_400_000;
-/** Shorter tests are not shown, because their countdown would only flicker. */
-const SHORT_SECONDS = 5;
 
-export function clusterPicture(view: ClusterView, { columns, rows }: Size, { paint, now }: { paint: Paint; now: number }): string[] {
+export function clusterPicture(view: ClusterView, frame: Frame): string[] {
 	const { members, log } = view;
-	const nameColumns = Math.min(NAME_COLUMNS_MAX, Math.max(...members.map(({ name }) => stringWidth(sanitize(name)))));
-	/** A line for each node that has something to show. */
-	const linesOf = (nodes: readonly Member[], textOf: (member: Member) => string): string[] =>
-		nodes.flatMap((member) => {
-			const text = textOf(member);
-			return text === "" ? [] : `${pad(sanitize(member.name), nameColumns)}${GAP}${text}`;
-		});
-	const problems = linesOf(members, (member) => problemOf(member, view, now));
-	const tests = linesOf(members.length <= NODES_WITH_TESTS_MAX ? members : [], testOf);
-	const room = rows - FIXED_LINES - problems.length - tests.length - Math.min(log.events.length, EVENT_LINES_MIN);
-	const finds = findLines(view, { columns, now }, paint).slice(-Math.max(1, room));
-	const title = titleLine(view, problems.length, { columns, paint });
-	const head = [title, "", ...finds, ...tests, ...problems.map((line) => paint.tone.gone(line))];
-	const left = rows - head.length - 1;
-	const events = left > 0 ? log.events.slice(-left).map((event) => eventLine(event, log.names, paint)) : [];
-	return [...head, ...(events.length > 0 ? ["", ...events] : [])].slice(0, rows).map((line) => fit(line, columns));
+	const { columns, rows, paint, now } = frame;
+	const nameColumns = Math.min(MAX_NAME_COLUMNS, widest(members.map(({ name }) => sanitize(name))));
+	const lineFor = ({ name }: Member, text: string): string[] => (text === "" ? [] : [`${pad(sanitize(name), nameColumns)}${GAP}${text}`]);
+	const problems = members.flatMap((member) => lineFor(member, describeProblem(member, view, now))).map(paint.tone.gone);
+	const tests = members.length > MAX_NODES_WITH_TESTS ? [] : members.flatMap((member) => lineFor(member, describeLongTest(member)));
+	const rowsForPrimes = rows - FIXED_LINES - problems.length - tests.length - Math.min(log.events.length, MIN_EVENT_LINES);
+	const primes = primeLines(view, frame).slice(-Math.max(1, rowsForPrimes));
+	const top = [titleLine(view, problems.length, frame), "", ...primes, ...tests, ...problems];
+	const rowsForEvents = rows - top.length - 1;
+	const events = rowsForEvents > 0 ? log.events.slice(-rowsForEvents).map((event) => formatEvent(event, log.names, paint)) : [];
+	return [...top, ...(events.length > 0 ? ["", ...events] : [])].slice(0, rows).map((line) => truncate(line, columns));
 }
 
-/** Returns the line that stays on the terminal after the end, such as "26 primes in 10 min, largest 2^44497 - 1 by Cole". */
-export function summary({ finds, members }: Pick<ClusterView, "finds" | "members">, since: number, now: number): string {
-	const own = finds.filter(({ found }) => found * 1_000 >= since);
-	const largest = (own.length > 0 ? own : finds).toSorted((one, other) => other.exponent - one.exponent)[0];
-	const count = `${own.length === 0 ? "no" : own.length} ${own.length === 1 ? "prime" : "primes"} in ${duration((now - since) / 1_000)}`;
+/** Returns the line that stays on the terminal at the end, such as "26 primes in 10 min, largest 2^44497 - 1 by Cole". */
+export function summary({ finds, members }: Pick<ClusterView, "finds" | "members">, startedAt: number, now: number): string {
+	const newFinds = finds.filter(({ found }) => found * 1_000 >= startedAt);
+	const largest = (newFinds.length > 0 ? newFinds : finds).toSorted((a, b) => b.exponent - a.exponent)[0];
+	const count = `${newFinds.length === 0 ? "no primes" : plural(newFinds.length, "prime")} in ${duration((now - startedAt) / 1_000)}`;
 	if (largest === undefined) return count;
-	const which = own.length > 0 ? "largest" : "largest known";
-	return `${count}, ${which} 2^${largest.exponent} - 1 by ${nameOf(largest.finder, members)}`;
+	return `${count}, ${newFinds.length > 0 ? "largest" : "largest known"} ${mersenne(largest)} by ${finderName(largest, members)}`;
 }
 
 /** Leaves out the less important parts if the terminal is narrow. */
-function titleLine(view: ClusterView, problems: number, { columns, paint }: { readonly columns: number; readonly paint: Paint }): string {
-	const { members, dashboard, hint } = view;
+function titleLine({ members, dashboard, hint }: ClusterView, problemCount: number, { columns, paint }: Frame): string {
 	const isStarting = members.every(({ pid, state }) => pid !== null && state === null);
-	const nodes = `${members.length} ${members.length === 1 ? "node" : "nodes"}`;
-	const running = problems === 0 ? "all well" : `${members.length - problems} well`;
-	const health = isStarting ? "starting" : running;
-	const parts = [`${nodes}, ${health}`, paceOf(members), dashboard].filter((part) => part !== "");
-	const titles = [parts, [parts[0]!, dashboard], [dashboard]].map((some) => some.join(" · "));
+	const health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
+	const status = `${plural(members.length, "node")}, ${isStarting ? "starting" : health}`;
+	const titles = [describeSpeed(members), ""].map((speed) => [status, speed, dashboard].filter(Boolean).join(" · "));
 	const title = titles.find((text) => text.length + GAP.length + hint.length <= columns) ?? dashboard;
-	const space = " ".repeat(Math.max(GAP.length, columns - title.length - hint.length));
-	return `${paint.title(title)}${space}${paint.dim(hint)}`;
+	return paint.bold(title) + " ".repeat(Math.max(GAP.length, columns - title.length - hint.length)) + paint.dim(hint);
 }
 
-/** Returns the speed of the search, or the time until the next result if tests take long. */
-function paceOf(members: readonly Member[]): string {
-	const searches = members.flatMap(({ state, answers }) => (state !== null && answers ? [state.search] : []));
-	const pace = searches.reduce((sum, { tests_per_second }) => sum + tests_per_second, 0);
-	if (pace >= 1) return Math.round(pace) === 1 ? "1 test per second" : `${Math.round(pace)} tests per second`;
+/** Returns the tests per second, or the time until the next result if tests take long. */
+function describeSpeed(members: readonly Member[]): string {
+	const searches = members.flatMap(({ state, isReachable }) => (state !== null && isReachable ? [state.search] : []));
+	const speed = searches.reduce((sum, { tests_per_second }) => sum + tests_per_second, 0);
+	if (speed >= 1) return `${plural(Math.round(speed), "test")} per second`;
 	const soonest = Math.min(...searches.flatMap(({ testing }) => testing.map(({ to_go }) => to_go)));
-	return Number.isFinite(soonest) && soonest > SHORT_SECONDS ? `next result in ${duration(soonest)}` : "";
+	return Number.isFinite(soonest) && soonest > MIN_COUNTDOWN_SECONDS ? `next result in ${duration(soonest)}` : "";
 }
 
-/** Returns a line for each prime. The marks of the nodes have names beside them if the terminal is wide enough for all names. */
-function findLines(view: ClusterView, { columns, now }: { readonly columns: number; readonly now: number }, paint: Paint): string[] {
-	const { finds, members } = view;
-	const numberColumns = Math.max(0, ...finds.map(({ exponent }) => mersenne(exponent).length));
-	const finderColumns = Math.min(NAME_COLUMNS_MAX, Math.max(0, ...finds.map(({ finder }) => stringWidth(nameOf(finder, members)))));
-	const tables = [GAP, " ", null].map((gap) => {
-		const marks = finds.map((find) => marksOf(find, members, { gap, paint }));
-		const widest = Math.max(0, ...marks.map((text) => stringWidth(text)));
-		return finds.map((find, index) => {
-			const begin = `${paint.dim(timeOf(find, now))}${GAP}${pad(mersenne(find.exponent), numberColumns)}`;
-			const finder = paint.tone.find(pad(nameOf(find.finder, members), finderColumns));
-			return `${begin}${GAP}${finder}${GAP}${pad(marks[index]!, widest)}${GAP}${verdictOf(find, members)}`;
+/** Returns a line for each prime, in the widest of three layouts that fits. */
+function primeLines({ finds, members }: ClusterView, { columns, now, paint }: Frame): string[] {
+	const numberColumns = widest(finds.map(mersenne));
+	const finderColumns = Math.min(MAX_NAME_COLUMNS, widest(finds.map((find) => finderName(find, members))));
+	const layOut = (separator: string, hasNames: boolean): string[] => {
+		const marks = finds.map((find) => {
+			const others = members.filter(({ id }) => id !== find.finder);
+			return others.map(({ id, name }) => (hasNames ? `${sanitize(name)} ` : "") + markOf(find, id, paint)).join(separator);
 		});
-	});
-	return tables.find((lines) => lines.every((line) => stringWidth(line) <= columns)) ?? tables.at(-1) ?? [];
-}
-
-/** gap: the text between two nodes; null: only their marks are shown, without names and gaps. */
-function marksOf(find: Find, members: readonly Member[], { gap, paint }: { readonly gap: string | null; readonly paint: Paint }): string {
-	const marks = othersOf(find, members).map(({ id, name }) => {
-		const mark = markOf(find, id, paint);
-		return gap === null ? mark : `${sanitize(name)} ${mark}`;
-	});
-	return marks.join(gap ?? "");
+		const markColumns = widest(marks);
+		return finds.map((find, index) => {
+			const finder = paint.tone.find(pad(finderName(find, members), finderColumns));
+			const start = [paint.dim(timeOf(find, now)), pad(mersenne(find), numberColumns), finder];
+			return [...start, pad(marks[index]!, markColumns), describeAgreement(find, members)].join(GAP);
+		});
+	};
+	return [layOut(GAP, true), layOut(" ", true)].find((lines) => widest(lines) <= columns) ?? layOut("", false);
 }
 
 /** Returns ○ for a node that has not received the prime yet, ◐ for one that has, and ● for one that has confirmed it. */
 function markOf(find: Find, node: number, paint: Paint): string {
-	if (find.agreed[node] !== undefined) return paint.good("●");
+	if (find.agreed[node] !== undefined) return paint.green("●");
 	return find.hops.some(({ to, received }) => to === node && received !== null) ? "◐" : paint.dim("○");
 }
 
-/** Says how many of the running nodes have confirmed the prime. A node that knows a larger prime does not test a smaller one any more. */
-function verdictOf(find: Find, members: readonly Member[]): string {
-	const others = othersOf(find, members).filter(({ pid }) => pid !== null);
-	const times = others.flatMap(({ id }) => find.agreed[id] ?? []);
-	if (times.length < others.length) {
-		const isWaiting = others.some(({ id, state }) => find.agreed[id] === undefined && (state?.biggest_prime ?? 0) <= find.exponent);
-		return isWaiting ? `${times.length} of ${others.length} agree` : `${times.length} agree, the others know a larger one`;
-	}
+/** Says how many of the running nodes have confirmed the prime. A node that knows a larger prime no longer tests a smaller one. */
+function describeAgreement(find: Find, members: readonly Member[]): string {
+	const others = members.filter(({ id, pid }) => id !== find.finder && pid !== null);
 	if (others.length === 0) return "";
-	const seconds = Math.max(find.found, ...times) - find.found;
-	const isMeasured = seconds >= 0.05 && seconds <= CONFIRMED_TOGETHER_SECONDS;
-	return isMeasured ? `all agree, ${seconds.toFixed(1)} s` : "all agree";
+	const confirmedAt = others.flatMap(({ id }) => find.agreed[id] ?? []);
+	if (confirmedAt.length < others.length) {
+		const isWaiting = others.some(({ id, state }) => find.agreed[id] === undefined && (state?.biggest_prime ?? 0) <= find.exponent);
+		return isWaiting ? `${confirmedAt.length} of ${others.length} agree` : `${confirmedAt.length} agree, the others know a larger one`;
+	}
+	const seconds = Math.max(...confirmedAt) - find.found;
+	return seconds >= 0.05 && seconds <= MAX_CONFIRMATION_SECONDS ? `all agree, ${seconds.toFixed(1)} s` : "all agree";
 }
 
-function othersOf({ finder }: Find, members: readonly Member[]): readonly Member[] {
-	return members.filter(({ id }) => id !== finder);
+/** Returns "" if nothing is wrong with the node. */
+function describeProblem(member: Member, { members, staleAfterSeconds }: ClusterView, now: number): string {
+	const silence = silentSeconds(member.id, members, now);
+	const untilEviction = Math.ceil(staleAfterSeconds - silence);
+	const problems = [describeAbsence(member, now)];
+	if (silence >= SILENCE_WARNING_SHARE * staleAfterSeconds)
+		problems.push(`silent for ${Math.floor(silence)} s`, untilEviction > 0 ? `will be evicted in ${untilEviction} s` : "");
+	return problems.filter(Boolean).join(", ");
 }
 
-/** Says what is wrong with a node. Empty if nothing is. */
-function problemOf(member: Member, { members, staleAfterSeconds }: ClusterView, now: number): string {
-	const silentSeconds = silenceOf(member.id, members, now);
-	const toGo = Math.ceil(staleAfterSeconds - silentSeconds);
-	const problems = [conditionOf(member, now)];
-	if (silentSeconds >= SILENCE_SHOWN_FROM * staleAfterSeconds)
-		problems.push(`silent for ${Math.floor(silentSeconds)} s`, toGo > 0 ? `will be evicted in ${toGo} s` : "");
-	return problems.filter((text) => text !== "").join(", ");
-}
-
-/** Says why a node does not take part at present. Empty if it does. */
-function conditionOf({ pid, starts_at, ended_at, state, answers }: Member, now: number): string {
+/** Says why a node is not taking part, or returns "" if it is. */
+function describeAbsence({ pid, starts_at, ended_at, state, isReachable }: Member, now: number): string {
 	if (pid === null && starts_at === null) return ended_at === null ? "starts soon" : "ended";
 	if (pid === null) return `ended, starts again in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
 	if (state === null) return "starting";
-	if (!answers) return "does not answer";
+	if (!isReachable) return "does not answer";
 	return state.awake ? "" : "asleep";
 }
 
-/** Says which long test a node runs. Empty if it runs none. */
-function testOf({ state, answers }: Member): string {
-	const test = answers && state?.awake === true ? state.search.testing.find(({ to_go }) => to_go > SHORT_SECONDS) : undefined;
-	if (test?.exponent === undefined) return "";
-	return `tests ${mersenne(test.exponent)}, ${Math.floor(100 * test.done)} %, ${duration(test.to_go)} to go`;
+function describeLongTest({ state, isReachable }: Member): string {
+	const test = isReachable && state?.awake ? state.search.testing.find(({ to_go }) => to_go > MIN_COUNTDOWN_SECONDS) : undefined;
+	return test?.exponent === undefined ? "" : `tests ${mersenne(test)}, ${Math.floor(100 * test.done)} %, ${duration(test.to_go)} to go`;
 }
 
-/** Returns the seconds since any node received a message from this one, or 0 if it is in no peer list. */
-function silenceOf(node: number, members: readonly Member[], now: number): number {
-	const heard = members.flatMap(({ id, state, answers }) => (id === node || !answers ? [] : (state?.peers[node] ?? [])));
-	return heard.length === 0 ? 0 : Math.max(0, now / 1_000 - Math.max(...heard));
+/** Returns the time since any other node received a message from this one, or 0 if none has it as a peer. */
+function silentSeconds(node: number, members: readonly Member[], now: number): number {
+	const lastSeen = members.flatMap(({ id, state, isReachable }) => (id === node || !isReachable ? [] : (state?.peers[node] ?? [])));
+	return lastSeen.length === 0 ? 0 : Math.max(0, now / 1_000 - Math.max(...lastSeen));
 }
 
-/** Returns the name of a node, or its id if it does not belong to the cluster. */
-function nameOf(node: number, members: readonly Member[]): string {
-	return sanitize(members.find(({ id }) => id === node)?.name ?? String(node));
+/** A finder outside the cluster is shown by its id. */
+function finderName({ finder }: Find, members: readonly Member[]): string {
+	return sanitize(members.find(({ id }) => id === finder)?.name ?? String(finder));
 }
 
-/** Returns the time at which a prime was found, or the date if that is more than a day ago. */
+/** Returns the time at which a prime was found, or the date if that was more than a day ago. */
 function timeOf({ found }: Find, now: number): string {
 	const at = found * 1_000;
 	return now - at < DAY_MS ? timeOfDay(at) : new Date(at).toLocaleDateString("en", { day: "numeric", month: "short" }).padEnd(8);
 }
 
-function mersenne(exponent: number): string {
+function mersenne({ exponent }: { readonly exponent: number }): string {
 	return `2^${exponent} - 1`;
+}
+
+function widest(texts: readonly string[]): number {
+	return Math.max(0, ...texts.map((text) => stringWidth(text)));
 }

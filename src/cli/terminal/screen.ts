@@ -1,5 +1,5 @@
-// Shows full-screen pictures on a terminal. Uses the terminal's alternative screen, redraws only the lines that have changed, and restores the
-// terminal when the process ends, also after an error.
+// Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the lines that have changed, and restores the
+// terminal when the process ends, even after an error.
 import ansiEscapes from "ansi-escapes";
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
@@ -10,10 +10,10 @@ export interface Size {
 }
 
 interface ScreenEvents {
-	/** Called if everything must be redrawn, because the size has changed or another program has written to the terminal. */
-	readonly resized: () => void;
+	/** Called when everything must be redrawn: after a resize, after Ctrl-L, or when the process continues after being suspended. */
+	readonly onRedraw: () => void;
 	/** Called when the user presses Ctrl-C or q. */
-	readonly left: () => void;
+	readonly onQuit: () => void;
 }
 
 /** Used if the terminal does not report its size. */
@@ -22,7 +22,7 @@ const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
 const CTRL_C = "\u0003";
 const CTRL_L = "\f";
 
-export function openScreen({ resized, left }: ScreenEvents) {
+export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 	const { stdout, stdin } = process;
 	let drawn: readonly string[] = [];
 	let isOpen = true;
@@ -30,11 +30,11 @@ export function openScreen({ resized, left }: ScreenEvents) {
 	const redraw = (): void => {
 		drawn = [];
 		stdout.write(ansiEscapes.clearViewport);
-		resized();
+		onRedraw();
 	};
-	const typed = (bytes: Buffer): void => {
+	const onInput = (bytes: Buffer): void => {
 		const text = bytes.toString("latin1");
-		if (text.includes(CTRL_C) || text === "q") left();
+		if (text.includes(CTRL_C) || text === "q") onQuit();
 		else if (text.includes(CTRL_L)) redraw();
 	};
 	const close = (): void => {
@@ -42,16 +42,16 @@ export function openScreen({ resized, left }: ScreenEvents) {
 		isOpen = false;
 		stdout.off("resize", redraw);
 		process.off("SIGCONT", redraw).off("exit", close).off("uncaughtExceptionMonitor", close);
-		if (stdin.isTTY) stdin.off("data", typed).setRawMode(false).pause();
+		if (stdin.isTTY) stdin.off("data", onInput).setRawMode(false).pause();
 		stdout.write(ansiEscapes.cursorShow + ansiEscapes.exitAlternativeScreen);
 	};
 
 	stdout.write(ansiEscapes.enterAlternativeScreen + ansiEscapes.cursorHide + ansiEscapes.clearViewport);
 	stdout.on("resize", redraw);
-	// The screen is closed before Node prints an uncaught error, which would otherwise disappear together with the alternative screen.
+	// The screen is closed before Node prints an uncaught error, which would otherwise disappear together with the alternate screen.
 	process.on("SIGCONT", redraw).on("exit", close).on("uncaughtExceptionMonitor", close);
-	// In raw mode the terminal does not print typed characters into the picture.
-	if (stdin.isTTY) stdin.setRawMode(true).on("data", typed).unref();
+	// In raw mode the terminal does not echo typed characters over the output.
+	if (stdin.isTTY) stdin.setRawMode(true).on("data", onInput).unref();
 	return {
 		get size(): Size {
 			const { columns, rows } = stdout;
@@ -72,12 +72,12 @@ export function openScreen({ resized, left }: ScreenEvents) {
 	};
 }
 
-/** Cuts or fills a text to this width on the terminal, where colour codes have no width and wide characters have two columns. */
+/** Truncates or pads a text to this width on the terminal, where colour codes take no columns and wide characters take two. */
 export function pad(text: string, columns: number): string {
-	return fit(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
+	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
 }
 
-/** Cuts a line to this width. The two packages disagree about the width of some emoji, so the line is cut again if it is still too wide. */
-export function fit(line: string, columns: number, end = columns): string {
-	return stringWidth(line) <= columns ? line : fit(sliceAnsi(line, 0, end), columns, end - 1);
+/** slice-ansi and string-width disagree about the width of some emoji, so the line is cut again while it is still too wide. */
+export function truncate(line: string, columns: number, end = columns): string {
+	return stringWidth(line) <= columns ? line : truncate(sliceAnsi(line, 0, end), columns, end - 1);
 }

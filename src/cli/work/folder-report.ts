@@ -1,4 +1,5 @@
-// What `gimps-node status` prints about a folder with work for GIMPS, whether `gimps-node work` runs there or not.
+// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the files in the folder, so it also works while
+// `gimps-node work` is not running.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -7,7 +8,7 @@ import { fromByteString } from "../../gimps/byte-string.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
-import { duration } from "../terminal/duration.ts";
+import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR } from "./options.ts";
 import { STATUS_FILE, type WorkStatus } from "./status-file.ts";
 
@@ -16,28 +17,31 @@ export function isWorkFolder(folder: string): boolean {
 	return existsSync(join(folder, "worktodo.txt")) || existsSync(join(folder, DATA_DIR, STATUS_FILE));
 }
 
-/** Throws UsageError if there is no such folder. */
 export function checkFolder(dir: string): void {
-	const reason = obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: make it, or give another`);
+	const reason = obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: create it, or give another`);
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
 }
 
 export function workReport(folder: string, isJson: boolean): string {
-	const textOf = (...names: readonly string[]): string => fromByteString(attempt(() => readText(join(folder, ...names)), ""));
-	const last = attempt((): WorkStatus | undefined => JSON.parse(textOf(DATA_DIR, STATUS_FILE)), undefined);
-	const running = last !== undefined && last.running && attempt(() => process.kill(last.pid, 0), false);
-	const results = textOf("results.json.txt").split("\n").filter(Boolean);
-	const sent = new Set(textOf("results_sent.txt").split("\n"));
+	const read = (...names: readonly string[]): string => fromByteString(attempt(() => readText(join(folder, ...names)), ""));
+	const status = attempt((): WorkStatus | undefined => JSON.parse(read(DATA_DIR, STATUS_FILE)), undefined);
+	// A killed process leaves a status that says it is running. Signal 0 only tests whether the process exists.
+	const running = status !== undefined && status.running && attempt(() => process.kill(status.pid, 0), false);
+	const results = read("results.json.txt").split("\n").filter(Boolean);
+	// The status of a result is P for a prime, and F if a factor was found.
+	const withStatus = (letter: string): string[] => results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
+	// AutoPrimeNet lists the results that it has uploaded in this file.
+	const sent = new Set(read("results_sent.txt").split("\n"));
 	const proofs = attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof"));
 	const report = {
 		running,
-		paused: running ? last.paused : null,
-		workers: running ? last.workers : [],
-		lines: Worktodo.read(textOf("worktodo.txt")).assignments.length,
-		secondsToGo: running ? last.secondsToGo : null,
+		paused: running ? status.paused : null,
+		workers: running ? status.workers : [],
+		lines: new Worktodo(read("worktodo.txt")).assignments.length,
+		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
-		primes: [...new Set(results.flatMap((line) => (/"status":\s*"P"/.test(line) ? (/"exponent":\s*(\d+)/.exec(line)?.[1] ?? []) : [])))],
-		factored: results.filter((line) => /"status":\s*"F"/.test(line)).length,
+		primes: [...new Set(withStatus("P").flatMap((line) => /"exponent":\s*(\d+)/.exec(line)?.[1] ?? []))],
+		factored: withStatus("F").length,
 		unsent: { results: results.filter((line) => !sent.has(line)).length, proofs: proofs.length },
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
@@ -50,7 +54,7 @@ export function workReport(folder: string, isJson: boolean): string {
 		),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
-		`to send  ${unsent.results} results, ${unsent.proofs} proofs`,
+		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
 		"",
 	].join("\n");
 }

@@ -1,24 +1,25 @@
-// Progress in the files of another program, Mlucas, from which AutoPrimeNet reads it and reports it to GIMPS's server.
+// AutoPrimeNet, the client of GIMPS's server, reports the progress of tests, but can read it only from the files of programs that it knows. So
+// `gimps-node work` writes its progress in the format of one of them, Mlucas.
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import type { FactorProgress, TestProgress } from "../../engine/engine.ts";
+import type { FactorProgress } from "../../engine/engine.ts";
 import { rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 
-/** Mlucas reports stage 2 by a prime q. AutoPrimeNet counts one iteration for each 20 of it. */
+/** Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to get iterations. */
 const STAGE_TWO_STEP = 20;
 
-/** Writes the progress to pEXPONENT.stat, in the form of Mlucas. Errors are ignored, because only the progress report depends on it. */
-export function writeMlucasProgress(folder: string, progress: TestProgress | FactorProgress): void {
+/** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */
+export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
 	// When a second run confirms a prime, its result has already been sent. AutoPrimeNet divides by the iteration, so it must not be 0.
 	if (progress.kind === "TF" || progress.isConfirmation === true || progress.iteration === 0) return;
 	const { exponent, kind, iteration, iterations, msPerIteration, transformLength } = progress;
-	const isSecond = kind === "P-1 stage 2";
-	const place = isSecond ? `S2 at q = ${STAGE_TWO_STEP * iteration}` : `${kind === "P-1" ? "S1 bit" : "Iter#"} = ${iteration}`;
+	const isStage2 = kind === "P-1 stage 2";
+	const position = isStage2 ? `S2 at q = ${STAGE_TWO_STEP * iteration}` : `${kind === "P-1" ? "S1 bit" : "Iter#"} = ${iteration}`;
 	// AutoPrimeNet counts stage 2 from q0, and ignores that line in other stages.
 	const lines = [
 		`FFT length ${Math.round(transformLength / 1024)}K = ${transformLength}`,
 		`Stage 2 q0 = 0`,
-		`${place} [ ${((100 * iteration) / iterations).toFixed(6)}% complete] [ ${msPerIteration.toFixed(4)} msec/iter]`,
+		`${position} [ ${((100 * iteration) / iterations).toFixed(6)}% complete] [ ${msPerIteration.toFixed(4)} msec/iter]`,
 	];
 	attempt(() => writeFileSync(pathOf(folder, exponent), `${lines.join("\n")}\n`), undefined);
 }

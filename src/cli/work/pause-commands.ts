@@ -7,7 +7,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { checkFolder } from "./folder-report.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 
-/** While this file exists in the data folder, the user wants a pause. A file works on every platform, and survives a restart. */
+/** While this file exists in the data folder, the user wants a pause. Unlike a signal, a file works on every platform and survives a restart. */
 const PAUSED_FILE = "paused";
 
 export function isPausedByUser(dataDir: string): boolean {
@@ -20,27 +20,22 @@ export function setPausedByUser(dataDir: string, isPaused: boolean): void {
 	writeFileSync(join(dataDir, PAUSED_FILE), "");
 }
 
-const OPTIONS = { dir: { ...WORK_OPTIONS.dir, help: "folder with worktodo.txt" } };
+export const pauseCommand = define("pause", "Save the work in a folder, and pause it until resume");
+export const resumeCommand = define("resume", "Continue the work in a folder after pause");
 
-export const pauseCommand = define("pause", "Save the work in a folder, and pause it until resume", () => {
-	return "pauses within a second, also after a restart; gimps-node resume continues it";
-});
-
-export const resumeCommand = define("resume", "Continue the work in a folder after pause", (wasPaused) =>
-	wasPaused ? "continues" : "was not paused",
-);
-
-function define(name: "pause" | "resume", describe: string, outcome: (wasPaused: boolean) => string): Command {
-	return defineCommand(OPTIONS, {
-		command: name,
+function define(command: "pause" | "resume", describe: string): Command {
+	const options = { dir: { ...WORK_OPTIONS.dir, help: "folder with worktodo.txt" } };
+	return defineCommand(options, {
+		command,
 		describe,
-		builder: (yargs) => yargs.example(`$0 ${name} --dir ~/gimps`, "for gimps-node work --dir ~/gimps"),
+		builder: (yargs) => yargs.example(`$0 ${command} --dir ~/gimps`, "for gimps-node work --dir ~/gimps"),
 		handler: ({ dir }) => {
 			checkFolder(dir);
 			const dataDir = join(dir, DATA_DIR);
-			const wasPaused = isPausedByUser(dataDir);
-			setPausedByUser(dataDir, name === "pause");
-			process.stderr.write(`the work in ${dir} ${outcome(wasPaused)}\n`);
+			const resume = isPausedByUser(dataDir) ? "continues" : "was not paused";
+			const outcomes = { resume, pause: "pauses within a second, and stays paused after a restart; gimps-node resume continues it" };
+			setPausedByUser(dataDir, command === "pause");
+			process.stderr.write(`the work in ${dir} ${outcomes[command]}\n`);
 		},
 	});
 }

@@ -2,12 +2,12 @@
 import type { Config } from "../../config/reading.ts";
 import type { WORK_OPTIONS } from "./options.ts";
 import { isPausedByUser, setPausedByUser } from "./pause-commands.ts";
-import { type Readings, readingsOfMachine } from "./readings.ts";
+import { type MachineProbes, machineProbes } from "./machine.ts";
 
 /** How soon a pause by the user takes effect. */
-const CHECK_EVERY_MS = 1_000;
-/** The other reasons take longer to check, so they are checked only every tenth time. */
-const ALL_REASONS_EVERY = 10;
+const CHECK_INTERVAL_MS = 1_000;
+/** The other reasons are more expensive to check. */
+const TICKS_PER_FULL_CHECK = 10;
 
 interface PauseDependencies {
 	readonly dataDir: string;
@@ -15,54 +15,55 @@ interface PauseDependencies {
 	readonly ownLoad: () => number;
 	/** Called when a pause begins. Resolves when the work is saved, which can take minutes. */
 	readonly onPause: () => Promise<void>;
-	readonly say: (line: string) => void;
-	readonly machine?: Readings;
+	readonly log: (line: string) => void;
+	readonly machine?: MachineProbes;
 }
 
 type PauseConfig = Pick<Config<typeof WORK_OPTIONS>, "hours" | "pause-when-busy" | "pause-on-battery" | "pause-while">;
 
 export type Pauses = ReturnType<typeof createPauses>;
 
-export function createPauses(config: PauseConfig, { dataDir, ownLoad, onPause, say, machine = readingsOfMachine() }: PauseDependencies) {
+export function createPauses(config: PauseConfig, { dataDir, ownLoad, onPause, log, machine = machineProbes() }: PauseDependencies) {
 	const { hours, "pause-when-busy": busyLoad, "pause-on-battery": onBattery, "pause-while": programs } = config;
-	/** Why the work is paused. undefined: it is not. */
+	/** Why the work is paused; undefined while it is not. */
 	let reason: string | undefined;
 	let timer: NodeJS.Timeout | undefined;
-	let isByUser = false;
-	let pauses = 0;
-	let checks = 0;
+	/** Whether the user's pause was in effect at the last check(). */
+	let isUserPause = false;
+	let pauseCount = 0;
+	let ticks = 0;
 
 	const findReason = (): string | undefined => {
-		if (isByUser) return "until gimps-node resume, or SIGUSR1";
+		if (isUserPause) return "until gimps-node resume, or SIGUSR1";
 		if (hours !== null) {
 			const { from, to } = hours;
 			const time = machine.time();
 			const hour = Number.parseInt(time, 10);
-			// From 22 to 6 goes past midnight.
+			// A range such as 22-6 crosses midnight.
 			const isWithin = from < to ? hour >= from && hour < to : hour >= from || hour < to;
 			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
 		}
-		const own = reason === undefined ? ownLoad() : 0;
-		if (busyLoad !== null && machine.load() - own > busyLoad) return `other programs cause a load above ${busyLoad}`;
+		const ourLoad = reason === undefined ? ownLoad() : 0;
+		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) return `other programs cause a load above ${busyLoad}`;
 		const program = machine.firstRunning(programs);
 		if (program !== undefined) return `${program} is running`;
 		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;
 	};
 	const save = async (): Promise<void> => {
-		const pause = ++pauses;
+		const pause = ++pauseCount;
 		await onPause();
 		// In the meantime this pause may have ended, and another one begun.
-		if (reason !== undefined && pause === pauses) say("paused and saved");
+		if (reason !== undefined && pause === pauseCount) log("paused and saved");
 	};
 	const check = (): void => {
-		isByUser = isPausedByUser(dataDir);
-		const before = reason;
+		isUserPause = isPausedByUser(dataDir);
+		const previous = reason;
 		reason = findReason();
-		if (reason !== undefined && before === undefined) {
-			say(`pausing: ${reason}`);
+		if (reason !== undefined && previous === undefined) {
+			log(`pausing: ${reason}`);
 			void save();
 		}
-		if (reason === undefined && before !== undefined) say("continuing");
+		if (reason === undefined && previous !== undefined) log("continuing");
 	};
 	return {
 		get reason() {
@@ -72,16 +73,17 @@ export function createPauses(config: PauseConfig, { dataDir, ownLoad, onPause, s
 		start: (): void => {
 			check();
 			timer = setInterval(() => {
-				checks = (checks + 1) % ALL_REASONS_EVERY;
-				if (checks === 0 || isPausedByUser(dataDir) !== isByUser) check();
-			}, CHECK_EVERY_MS);
+				ticks = (ticks + 1) % TICKS_PER_FULL_CHECK;
+				if (ticks === 0 || isPausedByUser(dataDir) !== isUserPause) check();
+			}, CHECK_INTERVAL_MS);
 		},
 		stop: (): void => clearInterval(timer),
+		/** Starts or ends the user's pause. */
 		toggle: (): void => {
 			try {
 				setPausedByUser(dataDir, !isPausedByUser(dataDir));
 			} catch (error) {
-				say(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
+				log(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
 			}
 			check();
 		},

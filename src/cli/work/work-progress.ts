@@ -1,96 +1,92 @@
-// The progress of `gimps-node work`: that of each worker's line of worktodo.txt, the position of that line, and the expected end of all work.
-import type { FactorProgress, TestProgress } from "../../engine/engine.ts";
-import type { OpenLines } from "../../gimps/workers.ts";
+// Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which assignment of worktodo.txt the worker
+// is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
+import type { FactorProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
-import { type ProgressOptions, type ProgressStream, progressLine } from "../progress.ts";
-import { duration } from "../terminal/duration.ts";
+import type { QueueState } from "../../gimps/workers.ts";
+import { type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
+import { duration } from "../terminal/format.ts";
 
-/** The usual duration of P-1 before a test, as a share of the test (docs/ENGINE.md). */
+/** The usual duration of the search for factors by P-1, as a share of the test (docs/ENGINE.md). */
 const P_MINUS_1_SHARE = 0.03;
-/** How many squarings both stages of P-1 need together, divided by the bound B1 of the first stage. */
-const SQUARINGS_OF_BOTH_STAGES = 3.6;
+/** Both stages of P-1 together take as long as this many squarings for each unit of the bound B1. */
+const SQUARINGS_PER_B1 = 3.6;
 
-/** Estimates how long a test takes. */
-type TestSeconds = (exponent: number) => number;
+export type WorkProgress = ReturnType<typeof workProgress>;
 
-/** A single worker updates its line on the terminal in place. Several workers print separate lines with their numbers, which begin with 1. */
 export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
-	const streamOf = (worker: number): ProgressStream => ({ write: (text) => stream.write(`worker ${worker}: ${text}`) });
-	const displays = Array.from({ length: workers }, (_, i) => progressLine({ stream: workers === 1 ? stream : streamOf(i + 1), now }));
-	const latest = new Map<number, TestProgress | FactorProgress>();
-	let openLines = (): OpenLines => ({ begun: 0, taken: new Map(), free: [] });
-	let testSeconds: TestSeconds = () => Number.POSITIVE_INFINITY;
+	// A single worker updates its line in place. Several workers, numbered from 1, print separate lines with a prefix.
+	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
+	const displays = Array.from({ length: workers }, (_, i) => progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }));
+	const latestByWorker = new Map<number, FactorProgress>();
+	// These two are set by track(), because messages must be printed before the workers and the engine exist.
+	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
+	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
 
-	/** Estimates the seconds until all lines are done, if each line goes to the next free worker. Returns undefined if a line cannot be estimated. */
-	const secondsToGo = (): number | undefined => {
-		const { taken, free } = openLines();
-		/** The seconds until each worker has done its lines. */
+	/** Estimates the time until all assignments are done, if each goes to the next free worker. Returns undefined if one cannot be estimated. */
+	function secondsToGo(): number | undefined {
+		const { running, waiting } = queue();
 		const busySeconds = displays.map((_, i) => {
-			const line = taken.get(i + 1);
-			return line === undefined ? 0 : secondsLeft(line.assignment, latest.get(i + 1), testSeconds);
+			const assignment = running.get(i + 1)?.assignment;
+			return assignment === undefined ? 0 : secondsLeft(assignment, latestByWorker.get(i + 1), testSeconds(assignment.exponent));
 		});
-		for (const assignment of free) {
-			const next = busySeconds.indexOf(Math.min(...busySeconds));
-			busySeconds[next]! += secondsOf(assignment, testSeconds);
+		for (const assignment of waiting) {
+			const firstFree = busySeconds.indexOf(Math.min(...busySeconds));
+			busySeconds[firstFree]! += totalSeconds(assignment, testSeconds(assignment.exponent));
 		}
-		const last = Math.max(...busySeconds);
-		return Number.isFinite(last) ? last : undefined;
-	};
-	/** Returns "line 2 of 3" and the time until all lines are done, which is not shorter than that of this line. Empty if there is only one line. */
-	const placeOf = (worker: number, secondsHere: number): readonly string[] => {
-		const { begun, taken, free } = openLines();
-		const number = taken.get(worker)?.number;
-		const all = begun + free.length;
-		if (number === undefined || all < 2) return [];
-		const place = `line ${number} of ${all}`;
-		const isLast = free.length === 0 && taken.size === 1;
+		const seconds = Math.max(...busySeconds);
+		return Number.isFinite(seconds) ? seconds : undefined;
+	}
+
+	/** Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less than the worker's own remaining time. */
+	function describeQueue(worker: number, workerSeconds: number): readonly string[] {
+		const { started, running, waiting } = queue();
+		const number = running.get(worker)?.number;
+		const total = started + waiting.length;
+		if (number === undefined || total < 2) return [];
+		const position = `line ${number} of ${total}`;
+		const isLast = waiting.length === 0 && running.size === 1;
 		const seconds = isLast ? undefined : secondsToGo();
-		return seconds === undefined ? [place] : [place, `all done in ${duration(Math.max(seconds, secondsHere))}`];
-	};
-	const close = (): void => displays.forEach((display) => display.clear());
+		return seconds === undefined ? [position] : [position, `all done in ${duration(Math.max(seconds, workerSeconds))}`];
+	}
+
+	const clearAll = (): void => displays.forEach((display) => display.clear());
 	return {
-		/** From now on the progress of all lines together is shown as well. */
-		follow: (getLines: () => OpenLines, secondsPerTest: TestSeconds): void => {
-			openLines = getLines;
-			testSeconds = secondsPerTest;
+		track: (getQueue: () => QueueState, estimateTestSeconds: (exponent: number) => number): void => {
+			queue = getQueue;
+			testSeconds = estimateTestSeconds;
 		},
-		show: (worker: number, progress: TestProgress | FactorProgress): void => {
-			latest.set(worker, progress);
-			displays[worker - 1]?.show(progress, (secondsHere) => placeOf(worker, secondsHere));
+		show: (worker: number, progress: FactorProgress): void => {
+			latestByWorker.set(worker, progress);
+			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
-		/** The latest progress of a worker; undefined while it has no line. */
-		of: (worker: number): TestProgress | FactorProgress | undefined => latest.get(worker),
-		say: (line: string): void => {
-			close();
-			stream.write(`${line}\n`);
+		latest: (worker: number): FactorProgress | undefined => latestByWorker.get(worker),
+		log: (message: string): void => {
+			clearAll();
+			stream.write(`${message}\n`);
 		},
 		clear: (worker: number): void => {
-			latest.delete(worker);
+			latestByWorker.delete(worker);
 			displays[worker - 1]?.clear();
 		},
-		close,
+		clearAll,
 		secondsToGo,
 	};
 }
 
-export type WorkProgress = ReturnType<typeof workProgress>;
-
-/** Estimates how long a line takes from its beginning. Infinite for trial factoring, whose duration cannot be estimated. */
-function secondsOf(assignment: Assignment, testSeconds: TestSeconds): number {
+/** Estimates the duration of an assignment from that of a test of its exponent. Infinite for trial factoring (TF), for which there is no estimate. */
+function totalSeconds(assignment: Assignment, testSeconds: number): number {
 	const { type, exponent } = assignment;
-	const whole = testSeconds(exponent);
-	if (type === "test") return whole * (assignment.testsSaved > 0 ? 1 + P_MINUS_1_SHARE : 1);
-	if (type === "Cert") return (whole * assignment.squarings) / exponent;
+	if (type === "test") return testSeconds * (assignment.testsSaved > 0 ? 1 + P_MINUS_1_SHARE : 1);
+	if (type === "Cert") return (testSeconds * assignment.squarings) / exponent;
 	if (type === "TF") return Number.POSITIVE_INFINITY;
-	return "b1" in assignment.bound ? (whole * SQUARINGS_OF_BOTH_STAGES * assignment.bound.b1) / exponent : whole * P_MINUS_1_SHARE;
+	return "b1" in assignment.bound ? (testSeconds * SQUARINGS_PER_B1 * assignment.bound.b1) / exponent : testSeconds * P_MINUS_1_SHARE;
 }
 
-/** Estimates the remaining time of a line that a worker has begun: the rest of its present stage, and the test if it has not started yet. The rest
- * of trial factoring before a test is short, and left out. */
-function secondsLeft(assignment: Assignment, progress: TestProgress | FactorProgress | undefined, testSeconds: TestSeconds): number {
-	if (progress === undefined || progress.exponent !== assignment.exponent) return secondsOf(assignment, testSeconds);
+/** Estimates the rest of a running assignment: the rest of its current stage, plus the test if that is still to come. */
+function secondsLeft(assignment: Assignment, progress: FactorProgress | undefined, testSeconds: number): number {
+	if (progress?.exponent !== assignment.exponent) return totalSeconds(assignment, testSeconds);
 	const isBeforeTest = assignment.type === "test" && progress.kind !== "LL" && progress.kind !== "PRP";
-	const test = isBeforeTest ? testSeconds(assignment.exponent) : 0;
-	if (progress.kind === "TF") return isBeforeTest ? test : secondsOf(assignment, testSeconds);
-	return test + (Math.max(0, progress.iterations - progress.iteration) * progress.msPerIteration) / 1000;
+	// Trial factoring before a test is short enough to ignore.
+	if (progress.kind === "TF") return isBeforeTest ? testSeconds : totalSeconds(assignment, testSeconds);
+	return remainingSeconds(progress) + (isBeforeTest ? testSeconds : 0);
 }

@@ -1,5 +1,5 @@
-// The command work: does the assignments in a folder's worktodo.txt, as GIMPS's programs do. Results go to results.json.txt and to stdout. When it is
-// interrupted, it saves its work and exits with 130, and the same command continues it.
+// The command work: does the assignments that GIMPS's server hands out, which are lines in a folder's worktodo.txt. Results go to results.json.txt and to
+// stdout. With --primenet, the program AutoPrimeNet fetches assignments and uploads results. Ctrl-C saves the work, and the same command resumes it.
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
@@ -9,7 +9,7 @@ import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
-import { explainFileError } from "../../platform/file-error.ts";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { defineCommand } from "../command.ts";
 import { CommandError, ignoreOutputErrors } from "../endings.ts";
 import { chooseProof } from "../proof-choice.ts";
@@ -18,177 +18,171 @@ import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
 import { createPauses } from "./pauses.ts";
-import { keepStatusFile, STATUS_FILE } from "./status-file.ts";
+import { startStatusFile, STATUS_FILE } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
-/** GIMPS accepts no proof of a lower power, and Prime95 never makes one. This program does for small exponents, for `gimps-node verify`. */
-const LEAST_ACCEPTED_POWER = 5;
+/** GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which `gimps-node verify` can check. */
+const MIN_ACCEPTED_POWER = 5;
 /** The longest name of a user or computer on GIMPS's server. */
-const LONGEST_NAME = 20;
+const MAX_NAME_LENGTH = 20;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
+type Log = (line: string) => void;
 type Credit = Readonly<Record<"user" | "computer", string | undefined>>;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
-	describe: "Do the assignments in worktodo.txt, as GIMPS hands them out",
+	describe: "Do the GIMPS assignments in worktodo.txt",
 	builder: (yargs) =>
 		yargs
-			.example("$0 work", "does the lines of ./worktodo.txt one after another; Ctrl-C saves, the same command resumes")
-			.example("$0 work --user NAME --primenet", "fetches work from GIMPS's server, and sends the results")
-			.example("$0 work --dir ~/gimps --workers 4 --exit-when-done", "does four lines at a time, until none is left")
-			.example("$0 work --hours 22-6 --pause-when-busy 2", "works at night, and only while no other program computes"),
+			.example("$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes")
+			.example("$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results")
+			.example("$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left")
+			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
 	handler: async (config) => {
 		checkFolder(config.dir);
 		if (config.primenet && config.user === null) throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 		// The work continues if the program that reads its output exits.
 		ignoreOutputErrors();
 		const progress = workProgress({ workers: config.workers, stream: process.stderr });
-		const credit = { user: creditedName("user", config, progress.say), computer: creditedName("computer", config, progress.say) };
+		const credit = { user: creditedName("user", config, progress.log), computer: creditedName("computer", config, progress.log) };
 		const { workers, threads, nice, memory } = config;
 		const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
-		/** Undefined if the user interrupted it. */
+		/** Undefined if the user interrupted the work. */
 		const isAllDone = await withEngine(
-			{ ...settings, dataDir: join(config.dir, DATA_DIR), folderOption: "--dir", onLog: progress.say },
+			{ ...settings, dataDir: join(config.dir, DATA_DIR), folderOption: "--dir", onLog: progress.log },
 			(engine, signal) => work(config, credit, progress, engine, signal),
 		);
-		progress.close();
-		if (isAllDone === undefined) progress.say("interrupted; the same command continues from the last save");
+		progress.clearAll();
+		if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
 		else if (!isAllDone)
-			throw new CommandError("some lines could not be done; they are still there, and the reason for each is given above");
+			throw new CommandError("some lines could not be done; they are still in worktodo.txt, and the reason for each is given above");
 	},
 });
 
-/** Returns false if lines were left that should have been done. Rejects with the signal's reason if interrupted. */
+/** Returns false if some assignments could not be done. Rejects with the signal's reason if interrupted. */
 async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, engine: Engine, signal: AbortSignal): Promise<boolean> {
-	const { dir, workers: count, threads, "exit-when-done": exitWhenDone, "give-back": returned } = config;
-	const { say } = progress;
+	const { dir, threads, "exit-when-done": exitWhenDone, "give-back": giveBackExponent } = config;
+	const { log } = progress;
 	const dataDir = join(dir, DATA_DIR);
-	let results = 0;
+	let resultCount = 0;
 
-	// 1. The folder, and the client of GIMPS's server if there is to be one.
-	const folder = new WorkFolder({ folder: dir, dataDir, signal, say, forget: (exponent) => engine.forget(exponent) });
-	const server = config.primenet || returned !== null ? await findAutoPrimeNet(config, credit, dataDir, say) : undefined;
+	// 1. Open the folder, and find the client of GIMPS's server if it is needed.
+	const folder = new WorkFolder({ folder: dir, dataDir, signal, log, deleteSaves: (exponent) => engine.forget(exponent) });
+	const client = config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, log) : undefined;
 
-	// 2. The workers. They start in step 4.
+	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time they start in step 4.
 	const workers = new Workers({
-		workers: count,
+		workers: config.workers,
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (exponent) => proofFor(exponent, config, dataDir, say),
+		proofFor: (exponent) => proofFor(exponent, config, log),
 		folder,
 		isPaused: () => pauses.reason !== undefined,
 		signal,
-		say,
+		log,
 		onProgress: (worker, step) => {
 			progress.show(worker, step);
 			writeMlucasProgress(dir, step);
 		},
-		onIdle: () => server?.askSoon(),
+		onIdle: () => client?.requestWork(),
 		onResult: (worker, result) => {
-			results++;
+			resultCount++;
 			progress.clear(worker);
 			removeMlucasProgress(dir, Number(result["exponent"]));
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
 		},
 	});
-	progress.follow(
-		() => workers.lines,
+	progress.track(
+		() => workers.queue,
 		(exponent) => engine.estimateSeconds(exponent),
 	);
 
-	// 3. What runs beside them: pauses, and the status file.
-	const ownLoad = (): number => workers.lines.taken.size * threads;
-	const pauses = createPauses(config, { dataDir, ownLoad, onPause: () => workers.pause(), say });
+	// 3. Start watching for reasons to pause, and writing the status file.
+	const ownLoad = (): number => workers.queue.running.size * threads;
+	const pauses = createPauses(config, { dataDir, ownLoad, onPause: () => workers.pause(), log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
-	const writeStatus = keepStatusFile({ files, workers: count, progress, pauses, results: () => results, say });
+	const writeStatus = startStatusFile({ files, workers: config.workers, progress, pauses, resultCount: () => resultCount, log });
 
-	// 4. The work itself.
+	// 4. Do the work.
 	try {
 		await folder.recover();
-		if (server === undefined) return await workers.run();
-		if (returned !== null) return await giveBack(returned, folder, server);
-		signal.addEventListener("abort", () => void server.stop());
+		if (client === undefined) return await workers.run();
+		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
+		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {
-			// Without --exit-when-done the workers never end, and the client in the background asks for work. With it, they end when no line is left, so work
-			// must be fetched before they start.
-			const hasAsked = !exitWhenDone || (await server.exchange());
+			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched before they start. Without it they never stop, and
+			// the client fetches work in the background.
+			const hasReachedServer = !exitWhenDone || (await client.exchange());
 			signal.throwIfAborted();
-			const before = results;
-			server.start();
+			const countBefore = resultCount;
+			client.start();
 			const isDone = await workers.run();
-			await server.stop();
+			await client.stop();
 			// New results are sent by the next exchange, which may also bring new work.
-			if (results > before) continue;
-			if (hasAsked) return isDone;
+			if (resultCount > countBefore) continue;
+			if (hasReachedServer) return isDone;
 			throw new CommandError("could not ask GIMPS's server for work, for the reason above: nothing is lost, start again later");
 		}
 	} catch (error) {
-		// Errors of the system, for example a folder without write permission, are explained. Others are bugs of this program.
-		if (!(error instanceof Error && "syscall" in error && "code" in error)) throw error;
+		// Errors of the operating system, such as a missing permission, are explained. Other errors are passed on.
+		if (!isSystemError(error)) throw error;
 		throw new CommandError(`cannot use the files in ${dir}: ${explainFileError(error)}; then start again, nothing is lost`);
 	} finally {
 		pauses.stop();
 		writeStatus(false);
 		process.off("SIGUSR1", pauses.toggle);
-		await server?.stop();
+		await client?.stop();
 	}
 }
 
-/** The name to credit with results, shortened if GIMPS's server would not take it. */
-function creditedName(option: "user" | "computer", config: WorkConfig, say: (line: string) => void): string | undefined {
+/** The name to credit with results, shortened if it is too long for GIMPS's server. */
+function creditedName(option: "user" | "computer", config: WorkConfig, log: Log): string | undefined {
 	const name = config[option] ?? "";
 	const characters = Array.from(name);
-	if (characters.length <= LONGEST_NAME) return name === "" ? undefined : name;
+	if (characters.length <= MAX_NAME_LENGTH) return name === "" ? undefined : name;
 	// Names of machines often differ only at their end, so a hash replaces it.
-	const end = option === "computer" ? `-${createHash("sha256").update(name).digest("hex").slice(0, 4)}` : "";
-	const shortened = characters.slice(0, LONGEST_NAME - end.length).join("") + end;
-	say(`--${option}: GIMPS accepts at most ${LONGEST_NAME} characters: results say "${shortened}"`);
+	const suffix = option === "computer" ? `-${createHash("sha256").update(name).digest("hex").slice(0, 4)}` : "";
+	const shortened = characters.slice(0, MAX_NAME_LENGTH - suffix.length).join("") + suffix;
+	log(`--${option}: GIMPS accepts at most ${MAX_NAME_LENGTH} characters: results say "${shortened}"`);
 	return shortened;
 }
 
-function findAutoPrimeNet(
-	{ dir, workers, workpref, autoprimenet: file }: WorkConfig,
-	{ user, computer }: Credit,
-	dataDir: string,
-	say: (line: string) => void,
-): Promise<AutoPrimeNet> {
-	const given = {
+function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: Log): Promise<AutoPrimeNet> {
+	const { dir, workers, workpref, autoprimenet } = config;
+	const flags = {
 		"--username": user,
 		// --hostname in version 1, --computer-name in version 2.
 		"-H": computer,
 		"--workpref": workpref,
-		// It fetches one line more than this.
+		// AutoPrimeNet fetches one assignment more than this.
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
-	return AutoPrimeNet.find({ folder: dir, dataDir, file, given, say });
+	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log });
 }
 
-async function proofFor(
-	exponent: number,
-	{ dir, "proof-power": wanted, "proof-disk": diskGib }: WorkConfig,
-	dataDir: string,
-	say: (line: string) => void,
-): Promise<ProofOptions | undefined> {
+/** Chooses the proof of a PRP test, and tells the user about it. */
+async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise<ProofOptions | undefined> {
+	const { dir, "proof-power": wanted, "proof-disk": diskGib } = config;
 	const power = wanted === null ? null : Math.min(wanted, largestPower(exponent));
 	// AutoPrimeNet uploads proofs from this folder.
 	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
-	const { proof, line } = await chooseProof({ exponent, power, diskGib, file, dataDir });
-	const isAccepted = proof === undefined || proof.power >= LEAST_ACCEPTED_POWER;
-	say(`M${exponent}: ${line}${isAccepted ? "" : `; GIMPS has no use for one below power ${LEAST_ACCEPTED_POWER}`}`);
-	// If the disk is full, the test waits: its saves are deleted with the result, and no proof could be made after that.
+	const { proof, description } = await chooseProof({ exponent, power, diskGib, file, dataDir: join(dir, DATA_DIR) });
+	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
+	log(`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`);
+	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof is made.
 	return proof && { ...proof, waitsForRoom: true };
 }
 
-/** Returns true when the server has taken the assignment back. */
-async function giveBack(exponent: number, folder: WorkFolder, server: AutoPrimeNet): Promise<true> {
+/** Returns an assignment to the server. Throws CommandError if that fails. */
+async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeNet): Promise<true> {
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
-	await server.run(0, "--unreserve", String(exponent));
+	await client.run(0, "--unreserve", String(exponent));
 	if (await isListed()) throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
 	return true;
 }

@@ -1,17 +1,16 @@
-// A database of what the lists that `gimps-node known` imported say, in the data folder next to the nodes' own folders. All nodes of the machine read it,
-// also while a list is being imported. Factors were verified by division, and are published to the network. Everything else is unverified, and never
-// leaves the machine.
+// The SQLite database into which `gimps-node known` imports GIMPS's lists of factors and finished tests. It is shared by all nodes that use the data folder,
+// and they can read it even during an import. Factors are verified, so nodes publish them to the network. Everything else never leaves the machine.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { LedgerError } from "../../storage/ledger.ts";
 import { isBusy, openSqlite, query, toLedgerError } from "../../storage/sqlite.ts";
-import type { Fact } from "./list-table.ts";
+import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
 /**
- * The table readings has a row for each import of a list. known.reading is the import that first named a factor of this exponent, otherwise the first that
- * mentioned it. The table told notes which nodes have published the factors of all imports up to one: key is the node's public key.
+ * In these tables, a "reading" is the import of one list. known.reading is the import that first gave a factor of this exponent or, without a factor, the
+ * first that mentioned it. `told` stores for each node, by its public key, the last import whose factors it has published.
  */
 const SCHEMA = `
 	CREATE TABLE readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
@@ -29,12 +28,12 @@ const SCHEMA = `
 	CREATE TABLE told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
 	PRAGMA user_version = ${VERSION}`;
 /** Importing a list never removes what is known, so the order of lists does not matter. */
-const ADD = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
+const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
 	reading = iif(factor IS NULL AND excluded.factor IS NOT NULL, excluded.reading, reading), factor = coalesce(factor, excluded.factor),
 	bits = max(bits, excluded.bits), b1 = max(b1, excluded.b1), b2 = max(b2, excluded.b2),
 	composite = max(composite, excluded.composite), ll = coalesce(ll, excluded.ll), prp = coalesce(prp, excluded.prp)`;
 /** A node must not block while a long list is being imported. */
-const BUSY_MS = 20;
+const BUSY_TIMEOUT_MS = 20;
 
 /** Unverified reports about an exponent. */
 export interface ReportedWork {
@@ -57,7 +56,7 @@ export class KnownStore {
 	constructor(dataDir: string) {
 		this.#path = pathIn(dataDir);
 		try {
-			this.#database = openSqlite(this.#path, { timeout: BUSY_MS });
+			this.#database = openSqlite(this.#path, { timeout: BUSY_TIMEOUT_MS });
 			this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
 			const [version] = query<[number]>(this.#database, "PRAGMA user_version")[0]!;
 			if (version > VERSION) throw new LedgerError("newer", `${this.#path} was made by a later version of this program`);
@@ -76,11 +75,11 @@ export class KnownStore {
 	async add(name: string, time: number, facts: AsyncIterable<Fact>): Promise<void> {
 		try {
 			this.#database.exec("BEGIN IMMEDIATE");
-			const [reading] = query<[number]>(this.#database, "INSERT INTO readings (time, name) VALUES (?, ?) RETURNING id", time, name)[0]!;
-			const add = this.#database.prepare(ADD);
+			const [importId] = query<[number]>(this.#database, "INSERT INTO readings (time, name) VALUES (?, ?) RETURNING id", time, name)[0]!;
+			const upsert = this.#database.prepare(UPSERT);
 			for await (const { exponent, factor = null, bits = 0, b1 = 0, b2 = 0, isComposite = false, kind, res64 = null } of facts) {
 				const [ll, prp] = [kind === "LL" ? res64 : null, kind === "PRP" ? res64 : null];
-				add.run(exponent, reading, factor, bits, b1, b2, Number(isComposite), ll, prp);
+				upsert.run(exponent, importId, factor, bits, b1, b2, Number(isComposite), ll, prp);
 			}
 			this.#database.exec("COMMIT");
 		} catch (error) {
@@ -94,24 +93,27 @@ export class KnownStore {
 		return query<[number]>(this.#database, "SELECT coalesce(max(id), 0) FROM readings")[0]![0];
 	}
 
-	/** Factors from imports after this one, for exponents above this one, in ascending order. */
-	factors(afterImport: number, above: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
-		const found = "SELECT exponent, factor FROM known WHERE exponent > ? AND reading > ? AND factor IS NOT NULL ORDER BY exponent LIMIT ?";
-		return query<[number, string]>(this.#database, found, above, afterImport, limit).map(([exponent, factor]) => ({ exponent, factor }));
+	/** Returns the factors that were imported after `afterImport`, in ascending order of their exponents. */
+	factors(afterImport: number, aboveExponent: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
+		const sql = "SELECT exponent, factor FROM known WHERE exponent > ? AND reading > ? AND factor IS NOT NULL ORDER BY exponent LIMIT ?";
+		return query<[number, string]>(this.#database, sql, aboveExponent, afterImport, limit).map(([exponent, factor]) => ({
+			exponent,
+			factor,
+		}));
 	}
 
-	/** Exponents that are reported to give no prime, in ascending order. */
-	composites(above: number, to: number, limit: number): number[] {
-		const found =
+	/** Returns the exponents whose Mersenne numbers are reported to be composite, in ascending order. */
+	composites(aboveExponent: number, to: number, limit: number): number[] {
+		const sql =
 			"SELECT exponent FROM known WHERE exponent > ? AND exponent <= ? AND (composite = 1 OR factor IS NOT NULL) ORDER BY exponent LIMIT ?";
-		return query<[number]>(this.#database, found, above, to, limit).map(([exponent]) => exponent);
+		return query<[number]>(this.#database, sql, aboveExponent, to, limit).map(([exponent]) => exponent);
 	}
 
-	/** The numbers of exponents in a range that have a factor, that were tested, and for which factors were searched. */
+	/** Counts the exponents in a range that have a factor, that are marked as composite, and that have been searched for factors. */
 	counts(from: number, to: number): { readonly factors: number; readonly tests: number; readonly bounds: number } {
-		const counted = `SELECT count(factor), count(*) FILTER (WHERE composite = 1), count(*) FILTER (WHERE bits + b1 > 0)
+		const sql = `SELECT count(factor), count(*) FILTER (WHERE composite = 1), count(*) FILTER (WHERE bits + b1 > 0)
 			FROM known WHERE exponent BETWEEN ? AND ?`;
-		const [factors, tests, bounds] = query<[number, number, number]>(this.#database, counted, from, to)[0]!;
+		const [factors, tests, bounds] = query<[number, number, number]>(this.#database, sql, from, to)[0]!;
 		return { factors, tests, bounds };
 	}
 
@@ -119,7 +121,7 @@ export class KnownStore {
 		return this.#reported.get(exponent) as ReportedWork | undefined;
 	}
 
-	/** A lock, so that only one node of this machine publishes factors at a time. Null if another node has it. Released when disposed of. */
+	/** Takes the lock that lets only one of the nodes publish factors at a time. Returns null if another node holds it. Dispose of it to release it. */
 	lockPublishing(): Disposable | null {
 		const lock = openSqlite(`${this.#path}.turn`);
 		try {
@@ -137,7 +139,7 @@ export class KnownStore {
 		return query<[number]>(this.#database, "SELECT reading FROM told WHERE key = ?", key)[0]?.[0] ?? 0;
 	}
 
-	/** Skipped while a list is being imported. The node then checks the same factors again, and finds that they are known. */
+	/** Does nothing if an import has locked the database. The node then checks the same factors again later, and finds that they are already published. */
 	notePublished(key: string, latest: number): void {
 		try {
 			query(this.#database, "INSERT OR REPLACE INTO told VALUES (?, ?)", key, latest);

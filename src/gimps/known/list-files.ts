@@ -1,5 +1,5 @@
-// Reads the lines of the lists that GIMPS publishes, in any Unicode encoding, and compressed with gzip, xz or zip, which the first bytes show. Files are
-// streamed, so a file of any size takes little memory.
+// Reads the lists that GIMPS publishes line by line, for `gimps-node known`. A file may be in UTF-8 or UTF-16, and may be compressed with gzip, xz or zip,
+// which is detected from its first bytes. Files are streamed, so even large ones take little memory.
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -52,13 +52,12 @@ async function* zipEntries(path: string): AsyncGenerator<ListFile> {
 	const archive = await openPromise(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
 	for await (const entry of archive.eachEntry()) {
 		if (SPREADSHEET_ENTRY.test(entry.fileName))
-			throw new LedgerError("unusable", `${path} is a spreadsheet's own format: open it there, save it as CSV, and read that file`);
+			throw new LedgerError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
 		if (!entry.fileName.endsWith("/"))
 			yield { name: `${path}: ${entry.fileName}`, lines: linesOf(path, await archive.openReadStreamPromise(entry)) };
 	}
 }
 
-/** For example an incomplete download, or a folder. */
 function unreadable(path: string, error: Error): LedgerError {
 	return new LedgerError("unusable", `cannot read the list: ${explainFileError(error, path)}`);
 }

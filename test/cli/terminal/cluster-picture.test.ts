@@ -6,8 +6,8 @@ import { describe, expect, it } from "vitest";
 import type { NodeState } from "../../../src/http/contract.ts";
 import type { Find } from "../../../src/http/finds.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
-import { EMPTY_LOG } from "../../../src/cli/terminal/event-log.ts";
-import { createPaint } from "../../../src/cli/terminal/look.ts";
+import { EventLog } from "../../../src/cli/terminal/event-log.ts";
+import { createPaint } from "../../../src/cli/terminal/style.ts";
 
 const PLAIN = createPaint(false);
 const COLOURED = createPaint(true);
@@ -36,7 +36,7 @@ function member(index: number, changes: Partial<Member> = {}): Member {
 		starts_at: null,
 		ended_at: null,
 		state: state({ peers: heard, pace: 2.5 }),
-		answers: true,
+		isReachable: true,
 		...changes,
 	};
 }
@@ -55,13 +55,13 @@ const view: ClusterView = {
 		find(19937, 5004, { agreed: { 5001: later(3.2), 5002: later(1), 5003: later(2), 5004: later(0) } }),
 		find(44497, 5001, { hops: [heardBy(5002), heardBy(5004)], agreed: { 5001: later(0), 5004: later(2) } }),
 	],
-	log: EMPTY_LOG,
+	log: new EventLog(),
 	staleAfterSeconds: 10,
 	hint: "Ctrl-C ends all",
 };
 
 const drawn = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): string[] =>
-	clusterPicture({ ...view, ...changes }, { columns, rows }, { paint: PLAIN, now: NOON }).map((line) => line.trimEnd());
+	clusterPicture({ ...view, ...changes }, { columns, rows, paint: PLAIN, now: NOON }).map((line) => line.trimEnd());
 
 describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
@@ -107,7 +107,7 @@ describe("a cluster on a terminal", () => {
 			member(0, { pid: null, state: null, starts_at: NOON / 1_000 + 14 }),
 			member(1, { state: state({ awake: false }) }),
 			member(2, { state: null }),
-			member(3, { answers: false }),
+			member(3, { isReachable: false }),
 		];
 		expect(drawn({ members, finds: [] }).slice(2)).toEqual([
 			"Cole      ended, starts again in 14 s",
@@ -138,14 +138,14 @@ describe("a cluster on a terminal", () => {
 	it("shows only the latest primes if there is no room for all, and events below them", () => {
 		const finds = Array.from({ length: 50 }, (_, index) => find(5001 + 2 * index, 5001));
 		const events = Array.from({ length: 50 }, (_, at) => ({ at, nodes: [1], tone: "news" as const, text: `no. ${at}` }));
-		const lines = drawn({ finds, log: { ...EMPTY_LOG, events } }, 80, 24);
+		const lines = drawn({ finds, log: Object.assign(new EventLog(), { events }) }, 80, 24);
 		expect(lines).toHaveLength(24);
 		expect(lines.at(-1)).toMatch(/no\. 49$/);
 		expect(lines.filter((line) => line.includes("2^")).at(-1)).toContain("2^5099 - 1");
 	});
 
 	it("has the same text with and without colours", () => {
-		const [plain, coloured] = [PLAIN, COLOURED].map((paint) => clusterPicture(view, { columns: 90, rows: 24 }, { paint, now: NOON }));
+		const [plain, coloured] = [PLAIN, COLOURED].map((paint) => clusterPicture(view, { columns: 90, rows: 24, paint, now: NOON }));
 		expect(coloured!.map(stripVTControlCharacters)).toEqual(plain);
 		expect(coloured).not.toEqual(plain);
 	});
@@ -158,9 +158,9 @@ describe("a cluster on a terminal", () => {
 				array(string({ unit: "binary", maxLength: 30 }), { minLength: 1, maxLength: 12 }),
 				boolean(),
 				(columns, rows, names, hasColours) => {
-					const members = names.map((name, index) => member(index, { name, ...(index % 3 === 1 ? { answers: false } : {}) }));
+					const members = names.map((name, index) => member(index, { name, ...(index % 3 === 1 ? { isReachable: false } : {}) }));
 					const paint = hasColours ? COLOURED : PLAIN;
-					const lines = clusterPicture({ ...view, members }, { columns, rows }, { paint, now: NOON });
+					const lines = clusterPicture({ ...view, members }, { columns, rows, paint, now: NOON });
 					expect(lines.length).toBeLessThanOrEqual(rows);
 					for (const line of lines) expect(stringWidth(line)).toBeLessThanOrEqual(columns);
 				},

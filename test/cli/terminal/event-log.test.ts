@@ -1,17 +1,16 @@
 // The list of events that the live view of a cluster shows below its primes and nodes.
 import { expect, it } from "vitest";
-import { EMPTY_LOG, type EventLog, withMessage, withRecord } from "../../../src/cli/terminal/event-log.ts";
+import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 
 const START = Date.parse("2026-11-25T12:00:00.000Z");
 
 type Line = [second: number, node: number, msg: string, fields: Readonly<Record<string, unknown>>];
 
 function after(...lines: readonly Line[]): EventLog {
-	return lines.reduce(
-		(log, [second, node, msg, fields]) =>
-			withRecord(log, { level: "info", time: new Date(START + second * 1_000).toISOString(), node, msg, ...fields }),
-		EMPTY_LOG,
-	);
+	const log = new EventLog();
+	for (const [second, node, msg, fields] of lines)
+		log.addRecord({ level: "info", time: new Date(START + second * 1_000).toISOString(), node, msg, ...fields });
+	return log;
 }
 
 const texts = ({ events }: EventLog): string[] => events.map(({ nodes, text }) => `${nodes.join(" ")}: ${text}`);
@@ -53,8 +52,8 @@ it("the same text appears again if it is logged much later, or twice by one node
 });
 
 it("takes names from log lines, leaves out primes, and shows messages of the cluster itself", () => {
-	const lines = after([0, 5001, "listening", { port: 5001, name: "Noll" }], [0, 5001, "prime found", { exponent: 5 }]);
-	const log = withMessage(lines, START, "ended", "warn");
+	const log = after([0, 5001, "listening", { port: 5001, name: "Noll" }], [0, 5001, "prime found", { exponent: 5 }]);
+	log.addMessage(START, "ended", "warn");
 	expect(log.names).toEqual({ 5001: "Noll" });
 	expect(texts(log)).toEqual(["5001: listens on port 5001", ": ended"]);
 });

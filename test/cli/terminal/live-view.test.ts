@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { afterEach, expect, it, vi } from "vitest";
 import { type LiveViewOptions, openLiveView } from "../../../src/cli/terminal/live-view.ts";
-import { createPaint } from "../../../src/cli/terminal/look.ts";
+import { createPaint } from "../../../src/cli/terminal/style.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -21,7 +21,7 @@ it("shows a node that was started again as starting, and one that hangs as not a
 		http: { history: { all: { finds: [] }, onChange }, nodes: { list: [{ id: 5001, name: "Cole", latest }], subscribe: onChange } },
 		staleAfterSeconds: 10,
 		paint: createPaint(false),
-		left: () => {},
+		onQuit: () => {},
 	} as unknown as LiveViewOptions);
 	try {
 		latest.reach.reachable = false;

@@ -1,4 +1,4 @@
-// `work` over lines of every kind, killed at random moments, and on a disk that fills at others: each result comes once, nothing is left untested.
+// `work` with lines of every kind, while it is killed and its disk fills up at random moments: each line gets exactly one result.
 import { spawn } from "node:child_process";
 import { createHash, randomInt } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -132,10 +132,10 @@ async function checkResults(folder: string, message: string): Promise<void> {
 	console.log(message);
 }
 
-it("loses no result and doubles none, whenever it is killed", { timeout: 300_000 }, () => work({ kills: 3, fills: 0 }));
+it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () => work({ kills: 3, fills: 0 }));
 
 const obstacle = diskObstacle();
 if (obstacle !== undefined) process.stderr.write(`skipped: work on a disk that fills: ${obstacle}\n`);
-it.skipIf(obstacle !== undefined)("... nor in twelve kills and on three full disks", { timeout: 600_000, tags: ["long"] }, () =>
+it.skipIf(obstacle !== undefined)("the same with twelve kills and three full disks", { timeout: 600_000, tags: ["long"] }, () =>
 	work({ kills: 12, fills: 3 }),
 );

@@ -1,4 +1,4 @@
-// `work` on a disk that is full while a PRP test ends: its result waits for the proof, which nobody could make later.
+// `work` when the disk is full at the end of a PRP test: the result waits for the proof, which could not be made later.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";

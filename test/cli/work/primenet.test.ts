@@ -79,7 +79,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		return new Promise((resolve) => void started.on("close", resolve));
 	}
 
-	it("gives AutoPrimeNet our name, does what it fetches, and ends it without a lock of its own", async () => {
+	it("gives AutoPrimeNet our name, does the work that it fetches, and stops it without leaving a lock file", async () => {
 		writeFileSync(join(folder, "autoprimenet.py"), STAND_IN);
 		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nComputerGUID = mine\n[Internals]\nSrvrP00 = 1\n");
 		const ended = start("--workers", "2", "--computer", "lab7");
@@ -114,7 +114,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
-	it("leaves each worker a line, and keeps a higher limit", async () => {
+	it("fetches a line for each worker, and keeps a higher limit", async () => {
 		writeFileSync(join(folder, "autoprimenet.py"), "# It asks for nothing.\n");
 		const limit = (): string | undefined => /MaxExponents = (\d+)/.exec(readFileSync(join(folder, "prime.ini"), "utf8"))?.[1];
 		for (const [before, workers, after] of [
@@ -127,7 +127,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
-	it("does not repeat a request that the server has refused for good", async () => {
+	it("does not repeat a request that the server has permanently refused", async () => {
 		for (const code of [40, 44, 46]) {
 			writeFileSync(join(folder, "autoprimenet.py"), `print("PrimeNet error ${code}: refused")\n`);
 			expect(await start("--exit-when-done")).toBe(0);
@@ -180,7 +180,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("");
 		});
 
-		it("does the work that waits for a machine that was never registered", { timeout: 100_000 }, async () => {
+		it("does the waiting work on a machine that was never registered", { timeout: 100_000 }, async () => {
 			const { calls } = await play({ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) }, real);
 			expect(await start("--exit-when-done"), words).toBe(0);
 			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => n)).toEqual(["44497"]);

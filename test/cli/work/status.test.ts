@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isWorkFolder, workReport } from "../../../src/cli/work/folder-report.ts";
-import { keepStatusFile } from "../../../src/cli/work/status-file.ts";
+import { startStatusFile } from "../../../src/cli/work/status-file.ts";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
 
-describe("a folder of work", () => {
+describe("the status of a work folder", () => {
 	let folder = "";
 	beforeEach(() => {
 		folder = mkdtempSync(join(tmpdir(), "report-"));
@@ -23,7 +23,7 @@ describe("a folder of work", () => {
 			workers: [{ worker: 1, exponent: 89, kind: "LL", percent: 12.5 }],
 		});
 
-	it("tells what is done, left, found and not yet sent", () => {
+	it("shows what is done, left, found and not yet sent", () => {
 		expect(isWorkFolder(folder)).toBe(false);
 		put("worktodo.txt", "# mine\nTest=89\nTest=107\n");
 		const results = ['{"status":"P","exponent":61}', '{"status":"F","exponent":67}', '{"status":"C","exponent":71}'];
@@ -38,7 +38,7 @@ describe("a folder of work", () => {
 				"worker 1 M89 LL 12.50 %",
 				"lines    2 left in worktodo.txt, all done in 2 h",
 				"results  3; prime: M61; with a factor: 1",
-				"to send  2 results, 1 proofs\n",
+				"to send  2 results, 1 proof\n",
 			].join("\n"),
 		);
 		expect(JSON.parse(workReport(folder, true))).toMatchObject({
@@ -49,21 +49,28 @@ describe("a folder of work", () => {
 		});
 	});
 
-	it("is told what each worker does, and that the work ended", () => {
+	it("is written with the progress of each worker, and once more at the end", () => {
 		const progress = workProgress({ workers: 2, stream: { write: () => true } });
 		const test = { exponent: 89, kind: "PRP", iteration: 22, iterations: 88, msPerIteration: 500, resumedAt: 11 } as const;
 		progress.show(1, { ...test, roundOff: 0.1, transformLength: 64, errors: 0 });
 		const files = ["own.json", "asked.json"].map((name) => join(folder, name));
-		const tell = keepStatusFile({ files, workers: 2, progress, pauses: { reason: "it rains" }, results: () => 3, say: expect.unreachable });
-		const told = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));
+		const writeStatus = startStatusFile({
+			files,
+			workers: 2,
+			progress,
+			pauses: { reason: "it rains" },
+			resultCount: () => 3,
+			log: expect.unreachable,
+		});
+		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));
 		const shown = { worker: 1, ...test, percent: 25, secondsToGo: 33, errors: 0, isConfirmation: false };
 		const expected = { pid: process.pid, running: true, paused: "it rains", results: 3, workers: [shown, { worker: 2 }] };
-		expect(told()).toMatchObject([expected, expected]);
-		tell(false);
-		expect(told()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
+		expect(written()).toMatchObject([expected, expected]);
+		writeStatus(false);
+		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
 	});
 
-	it("does not believe a process that was killed", () => {
+	it("says that the work is not running if its process was killed", () => {
 		put("gimps-data/status.json", status(2 ** 30));
 		expect(workReport(folder, false)).toContain("not running; start it again with: gimps-node work\nlines    0 left");
 	});

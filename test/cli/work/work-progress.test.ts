@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
-import { type Assignment, readLine } from "../../../src/gimps/assignment.ts";
+import { type Assignment, parseLine, Refusal } from "../../../src/gimps/assignment.ts";
 
 const LL = {
 	exponent: 86243,
@@ -16,9 +16,9 @@ const LL = {
 const TF = { exponent: 61, kind: "TF", bits: 40, done: 0.5 } as const;
 
 function assigned(line: string): Assignment {
-	const reading = readLine(line);
-	if (reading === undefined || "refused" in reading) throw new Error(line);
-	return reading.assignment;
+	const parsed = parseLine(line);
+	if (parsed === undefined || parsed instanceof Refusal) throw new Error(line);
+	return parsed;
 }
 
 describe("the progress of the workers", () => {
@@ -31,7 +31,7 @@ describe("the progress of the workers", () => {
 		progress.show(2, LL);
 		progress.show(1, TF);
 		progress.show(2, LL);
-		progress.say("all of us");
+		progress.log("all of us");
 		expect(written).toEqual([
 			expect.stringMatching(/^worker 2: M86243 LL 25.00 %.*\n$/),
 			"worker 1: M61: 50.00 % of the candidates below 2^40.0\n",
@@ -44,7 +44,7 @@ describe("the progress of the workers", () => {
 		const stream = { isTTY: true, columns: 25, write: (text: string) => written.push(text) };
 		const progress = workProgress({ workers: 1, stream, now: () => 0 });
 		progress.show(1, LL);
-		progress.say("a word");
+		progress.log("a word");
 		expect(written).toEqual(["\r\u001B[KM86243 LL 25.00 %", "\r\u001B[K", "a word\n"]);
 	});
 
@@ -55,15 +55,15 @@ describe("the progress of the workers", () => {
 		// The other worker is free and takes the first line; this one takes the second.
 		[2, ["Test=86249", "Test=86257"], "line 2 of 4, all done in 2 min 45 s"],
 		[1, ["Factor=86249,60,61"], "line 2 of 3, 1.00 ms"],
-	])("with %d workers, and %j still to do, contains %s", (workers, free, expected) => {
+	])("with %d workers, and %j still to do, contains %s", (workers, waiting, expected) => {
 		const written: string[] = [];
 		const stream = { isTTY: true, columns: 200, write: (text: string) => written.push(text) };
 		let now = 0;
 		const progress = workProgress({ workers, stream, now: () => now });
 		now = 6_000;
-		const taken = new Map([[1, { assignment: assigned("Test=86243"), number: 2, interrupt: new AbortController() }]]);
-		progress.follow(
-			() => ({ begun: 2, taken, free: free.map(assigned) }),
+		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 2 }]]);
+		progress.track(
+			() => ({ started: 2, running, waiting: waiting.map(assigned) }),
 			() => 100,
 		);
 		progress.show(1, LL);
@@ -75,9 +75,9 @@ describe("the progress of the workers", () => {
 		const stream = { write: (text: string) => written.push(text) };
 		let now = 0;
 		const progress = workProgress({ workers: 2, stream, now: () => now });
-		const taken = new Map([[1, { assignment: assigned("Test=86243"), number: 1, interrupt: new AbortController() }]]);
-		progress.follow(
-			() => ({ begun: 1, taken, free: [assigned("Test=13")] }),
+		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 1 }]]);
+		progress.track(
+			() => ({ started: 1, running, waiting: [assigned("Test=13")] }),
 			() => 1,
 		);
 		now = 6_000;
@@ -94,9 +94,9 @@ describe("the progress of the workers", () => {
 		const written: string[] = [];
 		const stream = { isTTY: true, columns: 200, write: (text: string) => written.push(text) };
 		const progress = workProgress({ workers: 1, stream, now: () => 0 });
-		const taken = new Map([[1, { assignment: assigned("Test=86243"), number: 1, interrupt: new AbortController() }]]);
-		progress.follow(
-			() => ({ begun: 1, taken, free: [] }),
+		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 1 }]]);
+		progress.track(
+			() => ({ started: 1, running, waiting: [] }),
 			() => 100,
 		);
 		progress.show(1, LL);

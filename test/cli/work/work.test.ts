@@ -1,4 +1,4 @@
-// The command work as a person runs it: what it reads, writes and says, and its end.
+// The command work as a user runs it: what it reads, writes and prints, and how it exits.
 import { spawn, type ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -60,7 +60,7 @@ describe("the command work", () => {
 			.split("\n")
 			.map((line) => JSON.parse(line) as Record<string, unknown>);
 
-	it("works off lines of every kind, and leaves alone what it does not know, named once", async () => {
+	it("does lines of every kind, and reports each unsupported line once", async () => {
 		const left = ["; my machine", "ECM2=N/A,1,2,4409,-1,50000,5000000,3", "Test=15", "[Worker #2]"];
 		const done = [
 			`Test=${AID},4423,60,1`,
@@ -115,7 +115,7 @@ describe("the command work", () => {
 		expect(await readdir(join(folder, "gimps-data", "tests")).catch(() => [])).toEqual([]);
 	});
 
-	it("says that GIMPS has no use for a small proof, and shortens a name that it does not know whole", async () => {
+	it("says that GIMPS has no use for a small proof, and shortens a name that is too long for GIMPS", async () => {
 		await put("PRP=1,2,4409,-1\n");
 		const long = `${"rack-".repeat(4)}01`;
 		const work = start(["--exit-when-done", "--user", `${"ä".repeat(20)}xyz`, "--computer", long]);
@@ -131,13 +131,13 @@ describe("the command work", () => {
 		expect(other.words()).not.toContain(String(result!["computer"]));
 	});
 
-	it("says which list it looks for where there is another program's, and does not call that done", async () => {
+	it("names the list that it expects if there is only another program's, and reports a failure", async () => {
 		await put("DoubleCheck=9941,70,1\n", "worktodo-0.txt");
 		const work = start(["--exit-when-done"]);
 		expect([await work.ended, work.words()]).toEqual([1, expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt")]);
 	});
 
-	it("says once that it is out of work, takes what comes, and ends by Ctrl-C with 130", async () => {
+	it("says once that it is out of work, picks up new lines, and exits with 130 on Ctrl-C", async () => {
 		const work = start([]);
 		await until("it is out of work", () => work.words().includes("out of work"));
 		await put("Test=61\n", "worktodo.add");
@@ -150,7 +150,7 @@ describe("the command work", () => {
 		expect(await text()).toBe("");
 	});
 
-	it("saves when interrupted, keeps others away from its saves, and goes on from there", async () => {
+	it("saves when interrupted, locks its saves against other processes, and resumes from them", async () => {
 		await put("PRP=1,2,1257787,-1\n");
 		const first = start([]);
 		await until("it makes progress", () => /iteration \d/.test(first.words()));
@@ -176,7 +176,7 @@ describe("the command work", () => {
 		expect(await text()).toBe("PRP=1,2,1257787,-1\n");
 	});
 
-	it("waits for another program's lock, and goes on when it is gone", async () => {
+	it("waits for another program's lock, and continues when it is gone", async () => {
 		await put("Test=61\n");
 		await put("", "worktodo.txt.lck");
 		const work = start(["--exit-when-done"]);
@@ -190,7 +190,7 @@ describe("the command work", () => {
 	});
 
 	if (process.platform === "win32") process.stderr.write("skipped: a pause by SIGUSR1, which Windows lacks\n");
-	it.skipIf(process.platform === "win32")("pauses by SIGUSR1, and goes on by the next", async () => {
+	it.skipIf(process.platform === "win32")("pauses on SIGUSR1, and continues on the next one", async () => {
 		await put("PRP=1,2,1257787,-1\n");
 		const work = start([]);
 		await until("it makes progress", () => /iteration \d/.test(work.words()));
@@ -203,7 +203,7 @@ describe("the command work", () => {
 		expect(await work.ended).toBe(130);
 	});
 
-	it("pauses by a command, also for the next start, and tells other programs", async () => {
+	it("pauses on the command pause, even across a restart, and shows that in its status file", async () => {
 		await put("PRP=1,2,1257787,-1\n");
 		const status = async (): Promise<{ readonly running: boolean }> => JSON.parse(await text("status.json"));
 		const args = ["--status", join(folder, "status.json")];

@@ -4,31 +4,31 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { listsIn } from "../../../src/gimps/known/list-files.ts";
-import { ListTable } from "../../../src/gimps/known/list-table.ts";
+import { ListParser } from "../../../src/gimps/known/list-parser.ts";
 
 let folder: string;
 beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), "gimps-lists-"))));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** What a table says line by line, without what is of no use. */
+/** Parses a list, and leaves out the skipped lines. */
 function read(text: string, from = 0, to = Number.POSITIVE_INFINITY) {
-	const table = new ListTable(from, to);
-	const said = text.split("\n").map((line) => table.read(line));
-	return { said: said.filter((each) => each !== null), unknown: table.unknownFormat };
+	const parser = new ListParser(from, to);
+	const facts = text.split("\n").map((line) => parser.parseLine(line));
+	return { facts: facts.filter((each) => each !== null), unknown: parser.unknownFormat };
 }
 
 const M11 = { exponent: 11, factor: "23" };
 const M20021 = { exponent: 20_021, factor: "24769300487" };
 
 describe("a list of factors", () => {
-	it("has k or the factor itself behind the exponent, with names above it or without", () => {
-		expect(read("11,1\n20021,618583").said).toEqual([M11, M20021]);
-		expect(read("exponent,factor\n11,23\n20021,24769300487").said).toEqual([M11, M20021]);
-		expect(read('"Exponent";"Factor"\n"20,021";"24.769.300.487"\n11,0;23').said).toEqual([M20021, M11]);
+	it("has k or the factor itself after the exponent, with or without a header row", () => {
+		expect(read("11,1\n20021,618583").facts).toEqual([M11, M20021]);
+		expect(read("exponent,factor\n11,23\n20021,24769300487").facts).toEqual([M11, M20021]);
+		expect(read('"Exponent";"Factor"\n"20,021";"24.769.300.487"\n11,0;23').facts).toEqual([M20021, M11]);
 	});
 
-	it("is believed after a division alone", () => {
-		expect(read("11,2\n20021,618584\n11,2047\n11,89").said).toEqual([
+	it("has each factor verified by division", () => {
+		expect(read("11,2\n20021,618584\n11,2047\n11,89").facts).toEqual([
 			"false factor",
 			"false factor",
 			"false factor",
@@ -36,19 +36,19 @@ describe("a list of factors", () => {
 		]);
 	});
 
-	it("says nothing of exponents that nobody tests, or that were not asked for", () => {
-		expect(read("15,1\n999999937,12\n20021,618583\n11,1", 3, 100).said).toEqual([M11]);
+	it("has exponents skipped if they cannot be tested or are outside the range", () => {
+		expect(read("15,1\n999999937,12\n20021,618583\n11,1", 3, 100).facts).toEqual([M11]);
 	});
 
 	it("with rounded numbers has an unknown format", () => {
-		expect(read("2.0021E+04,618583")).toEqual({ said: ["not understood"], unknown: "2.0021E+04,618583" });
+		expect(read("2.0021E+04,618583")).toEqual({ facts: ["not understood"], unknown: "2.0021E+04,618583" });
 	});
 });
 
 describe("a table of bounds", () => {
-	it("says how far others factored, and which numbers have a factor that it does not name", () => {
+	it("says how far others have factored, and which numbers have an unlisted factor", () => {
 		const rows = ["exponent\tfactored\ttfnf\tb1\tb2\tpm1_prob", "140000041\t0\t77\t1000000\t30000000\t3.4", "140000053\t1\t72\t0\t0\t0"];
-		expect(read(rows.join("\n")).said).toEqual([
+		expect(read(rows.join("\n")).facts).toEqual([
 			{ exponent: 140_000_041, bits: 77, b1: 1_000_000, b2: 30_000_000 },
 			{ exponent: 140_000_053, bits: 72, b1: 0, b2: 0, isComposite: true },
 		]);
@@ -58,7 +58,7 @@ describe("a table of bounds", () => {
 describe("a report of tests", () => {
 	const names = "Exponent,User name,Computer name,Residue,Shift count,Error code,LL,PRP,Software,Date found";
 
-	it("of Lucas-Lehmer tests has residues, but those that proved bad", () => {
+	it("of Lucas-Lehmer tests gives all residues except the bad ones", () => {
 		const rows = [
 			"2 Verified LL test results",
 			names,
@@ -66,13 +66,13 @@ describe("a report of tests", () => {
 			"1000033,C,y,8E4D,0,00000000,1,,P,1998",
 		];
 		const bad = ["1 Bad LL test results", names, "1000037,D,z,1234567890ABCDEF,12,00000000,1,,P,2020"];
-		expect(read([...rows, ...bad].join("\n")).said).toEqual([
+		expect(read([...rows, ...bad].join("\n")).facts).toEqual([
 			{ exponent: 1_000_003, kind: "LL", isComposite: true, res64: "1234567890ABCDEF" },
 			{ exponent: 1_000_033, kind: "LL", isComposite: true },
 		]);
 	});
 
-	it("keeps bad residues apart after a spreadsheet has saved it", () => {
+	it("still has its bad residues skipped after a spreadsheet has saved it", () => {
 		const saved = (heading: string, delimiter: string, quote: string): string => {
 			const rows = [[heading], names.split(","), ["1000037", "D", "z", "1234567890ABCDEF", "12", "00000000", "1", "", "P", "2020"]];
 			return rows
@@ -82,22 +82,22 @@ describe("a report of tests", () => {
 		};
 		for (const delimiter of [",", ";", "\t"])
 			for (const quote of ["", '"']) {
-				expect(read(saved("1 Bad LL test results", delimiter, quote)).said).toEqual([]);
-				expect(read(saved("1 Verified LL test results", delimiter, quote)).said).toHaveLength(1);
+				expect(read(saved("1 Bad LL test results", delimiter, quote)).facts).toEqual([]);
+				expect(read(saved("1 Verified LL test results", delimiter, quote)).facts).toHaveLength(1);
 			}
-		expect(read(saved("1,234 Bad LL test results", ",", "")).said).toEqual([]);
+		expect(read(saved("1,234 Bad LL test results", ",", "")).facts).toEqual([]);
 	});
 
 	it("of PRP tests has residues that can be compared if they are of type 1 and base 3", () => {
 		const rows = ["1000003,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,1,3", "1000033,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,5,3"];
-		expect(read([`${names},ResidueType,ResidueBase`, ...rows].join("\n")).said).toEqual([
+		expect(read([`${names},ResidueType,ResidueBase`, ...rows].join("\n")).facts).toEqual([
 			{ exponent: 1_000_003, kind: "PRP", isComposite: true, res64: "1234567890ABCDEF" },
 			{ exponent: 1_000_033, kind: "PRP", isComposite: true },
 		]);
 	});
 });
 
-it("reads result lines of any program, and takes bounds from P-1 alone", () => {
+it("reads result lines of any program, and takes bounds only from P-1", () => {
 	const lines = [
 		'{"status":"F","exponent":"11","worktype":"TF","factors":["23"]}',
 		'{"status":"NF","exponent":9147253,"worktype":"TF","bitlo":62,"bithi":63,"rangecomplete":true}',
@@ -110,7 +110,7 @@ it("reads result lines of any program, and takes bounds from P-1 alone", () => {
 		'{"status":"NF","exponent":5000077,"worktype":"P+1","b1":1000000,"b2":50000000}',
 		'{"status":"C","expon',
 	];
-	expect(read(lines.join("\n")).said).toEqual([
+	expect(read(lines.join("\n")).facts).toEqual([
 		M11,
 		{ exponent: 9_147_253, bits: 63, b1: 0, b2: 0 },
 		{ exponent: 1_000_003, bits: 0, b1: 50_000, b2: 2_000_000 },
@@ -138,7 +138,7 @@ describe("a file", () => {
 		return lists;
 	}
 
-	it("is read in the encodings of spreadsheets, packed or not", async () => {
+	it("is read in the encodings of spreadsheets, compressed or not", async () => {
 		const lines = ["exponent,k", "11,1", "20021,618583"];
 		for (const content of [
 			text,
@@ -152,18 +152,18 @@ describe("a file", () => {
 			expect(await linesOf(content)).toEqual([["list", lines]]);
 	});
 
-	it("is read where xz packed it, as mersenne.ca does", async () => {
+	it("is read if compressed with xz, as those of mersenne.ca are", async () => {
 		const packed = Buffer.from(XZ, "base64");
 		expect(await linesOf(packed)).toEqual([["list", ["exponent,k", "11,1", "20021,618583"]]]);
 	});
 
-	it("that broke off is said to be unreadable", async () => {
+	it("that is truncated is reported as unreadable", async () => {
 		const packed = gzipSync(text.repeat(1_000));
 		await expect(linesOf(packed.subarray(0, packed.length / 2))).rejects.toThrow(/^cannot read .*list: /);
 		await expect(linesOf(Buffer.from(ZIP, "base64").subarray(0, 60))).rejects.toThrow(/^cannot read .*list: /);
 	});
 
-	it("holds several lists where zip packed it", async () => {
+	it("in zip format can contain several lists", async () => {
 		const path = join(folder, "two.zip");
 		writeFileSync(path, Buffer.from(ZIP, "base64"));
 		const lists: string[][] = [];

@@ -1,13 +1,13 @@
 // The sentences that the terminal shows instead of JSON log lines.
 import { expect, it } from "vitest";
 import { LOG_LINES } from "../../../src/daemon/reports/log-lines.ts";
-import { prettyLines, readRecord } from "../../../src/cli/terminal/event-log.ts";
-import { createPaint } from "../../../src/cli/terminal/look.ts";
+import { createLogFormatter, parseRecord } from "../../../src/cli/terminal/log-sentences.ts";
+import { createPaint } from "../../../src/cli/terminal/style.ts";
 
 /** Returns what the terminal shows for a log line of node 5001, without the time and the node. */
 function sentence(msg: string, facts: Readonly<Record<string, unknown>>): string {
 	const line = JSON.stringify({ level: "info", time: "2026-11-25T12:00:00.000Z", node: 5001, msg, ...facts });
-	return prettyLines(createPaint(false))(line).replace(/^\d\d:\d\d:\d\d 5001 /, "");
+	return createLogFormatter(createPaint(false))(line).replace(/^\d\d:\d\d:\d\d 5001 /, "");
 }
 
 /** The form in which log lines without a sentence are shown. */
@@ -36,5 +36,5 @@ it.each(sentences)("%s", (msg, facts, text) => {
 });
 
 it.each(["", "Error: at line 7", "[1]", "null", '{"msg":"half"'])("%j is not a log line", (line) => {
-	expect(readRecord(line)).toBeNull();
+	expect(parseRecord(line)).toBeNull();
 });

@@ -1,4 +1,9 @@
-// Formats durations for users. Pure.
+// Formats durations and counts for users. Pure.
+
+/** Returns "1 node" or "2 nodes". */
+export function plural(count: number, noun: string): string {
+	return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
 
 /** Returns the two largest units, for example "3 h 12 min". */
 export function duration(seconds: number): string {

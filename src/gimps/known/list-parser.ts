@@ -1,6 +1,6 @@
-// Interprets published GIMPS lists line by line: mersenne.ca's tables of factors and bounds, mersenne.org's reports of tests, and the result lines of any
-// program. The format is recognized by the contents, never by the file name. A table may have been saved by a spreadsheet, with other delimiters, quotes
-// and empty cells. Pure.
+// Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables of factors and bounds, mersenne.org's reports of tests,
+// and the JSON result lines of any program. The kind of table is recognized by its header row. A table may have been saved by a spreadsheet, with other
+// delimiters, quotes and empty cells. Pure.
 import { dividesMersenne, isPrime, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
 
@@ -13,60 +13,60 @@ export interface Fact {
 	readonly bits?: number;
 	readonly b1?: number;
 	readonly b2?: number;
-	/** A test says so, or the list marks the exponent as factored without giving the factor. */
+	/** Set if a test found the number composite, or the list says that it has a factor without giving it. */
 	readonly isComposite?: true;
 	/** The test's residue in 16 upper-case hex digits, if the list has all 64 bits. */
 	readonly res64?: string;
 	readonly kind?: "LL" | "PRP";
 }
 
-/** A fact, or why a line gives none. Null: it has nothing of use, like headings, unwanted exponents and kinds of work that this program does not use. */
-type Reading = Fact | "false factor" | "not understood" | null;
+/** A fact, or what is wrong with the line. Null for lines that are skipped: headings, unwanted exponents, and kinds of work that this program ignores. */
+type ParsedLine = Fact | "false factor" | "not understood" | null;
 
-/** The index of each column by its name in lower case, letters and digits only. */
+/** The index of each column by its name, reduced to lower-case letters and digits. */
 type Columns = ReadonlyMap<string, number>;
 
-/** The columns until there is a header row. Most lists of factors have none. */
-const WITHOUT_HEADER: Columns = new Map([
+/** Used until a header row is seen. Most lists of factors have none. */
+const DEFAULT_COLUMNS: Columns = new Map([
 	["exponent", 0],
 	["factor", 1],
 ]);
 
-/** Interprets a list line by line. */
-export class ListTable {
+export class ListParser {
 	readonly #from: number;
 	readonly #to: number;
-	#columns: Columns = WITHOUT_HEADER;
-	/** The header row's; until there is one, each line is split at the delimiter that it contains. */
+	#columns: Columns = DEFAULT_COLUMNS;
+	/** The delimiter of the header row. Until there is one, it is detected for each line. */
 	#delimiter: string | undefined;
 	/** The heading above the current section of a report, for example "212 Bad LL test results". */
 	#section = "";
 	#firstNotUnderstood: string | null = null;
-	/** Whether any line so far was that of a list. */
+	/** Whether any line so far was understood. */
 	#isRecognized = false;
 
 	/** Exponents outside this range are ignored. */
 	constructor(from: number, to: number) {
-		[this.#from, this.#to] = [from, to];
+		this.#from = from;
+		this.#to = to;
 	}
 
-	/** The first line, if no line so far was that of a list. Otherwise null. */
+	/** The first line of the file, if no line so far was understood. Otherwise null. */
 	get unknownFormat(): string | null {
 		return this.#isRecognized ? null : this.#firstNotUnderstood;
 	}
 
-	read(line: string): Reading {
+	parseLine(line: string): ParsedLine {
 		const text = line.trim();
 		if (text === "") return null;
-		const fact = text.startsWith("{") ? readResult(text, this.#isWanted) : this.#readRow(text);
+		const fact = text.startsWith("{") ? parseResultLine(text, this.#isWanted) : this.#parseRow(text);
 		if (fact === "not understood") this.#firstNotUnderstood ??= text;
 		else this.#isRecognized = true;
 		return fact;
 	}
 
-	#readRow(text: string): Reading {
+	#parseRow(text: string): ParsedLine {
 		const delimiter = this.#delimiter ?? delimiterOf(text);
-		const cells = cellsOf(text, delimiter);
+		const cells = splitCells(text, delimiter);
 		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test results" at its comma.
 		const heading = cells.find((cell) => /^\d+ .*(results|factored)$/i.test(cell));
 		if (heading !== undefined) {
@@ -74,20 +74,20 @@ export class ListTable {
 			return null;
 		}
 		const names = cells.map((cell) => cell.toLowerCase().replaceAll(/[^a-z0-9]/g, ""));
-		if (names.includes("exponent") && names.some((name) => name in READERS)) {
+		if (names.includes("exponent") && names.some((name) => name in ROW_PARSERS)) {
 			this.#columns = new Map(names.map((name, column) => [name, column]));
 			this.#delimiter = delimiter;
 			return null;
 		}
 		const columns = this.#columns;
 		const hasTwoCells = cells.findLastIndex((cell) => cell !== "") === 1;
-		if (columns === WITHOUT_HEADER && !hasTwoCells) return "not understood";
+		if (columns === DEFAULT_COLUMNS && !hasTwoCells) return "not understood";
 		const cell = (name: string): string => cells[columns.get(name) ?? -1] ?? "";
 		const exponent = wholeNumber(cell("exponent"));
 		if (exponent === null) return "not understood";
 		if (!this.#isWanted(exponent)) return null;
-		const reader = Object.keys(READERS).find((name) => columns.has(name))!;
-		return READERS[reader]!({ exponent, cell, cells, section: this.#section });
+		const kind = Object.keys(ROW_PARSERS).find((name) => columns.has(name))!;
+		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
 	/** True for prime exponents in the range that this program is able to test. */
@@ -102,9 +102,9 @@ interface Row {
 	readonly section: string;
 }
 
-/** Row readers by the column that identifies the kind of table. tfnf: "trial factored, no factor", the bits up to which there is none. */
-const READERS: Readonly<Record<string, (row: Row) => Reading>> = {
-	// mersenne.ca's tf_pm1_bounds
+/** The parser for each kind of table, by a column that only this kind has. */
+const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
+	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to which there is no factor.
 	tfnf: ({ exponent, cell }) => {
 		const [bits, b1, b2] = ["tfnf", "b1", "b2"].map((name) => wholeNumber(cell(name) || "0"));
 		if (bits == null || b1 == null || b2 == null) return "not understood";
@@ -114,17 +114,18 @@ const READERS: Readonly<Record<string, (row: Row) => Reading>> = {
 	residue: ({ exponent, cell, cells, section }) => {
 		if (/\bbad\b/i.test(section)) return null;
 		const isPrp = cell("residuetype") !== "";
+		// PRP residues can be compared with ours only if they are of type 1 and base 3.
 		const isComparable = !isPrp || (cell("residuetype") === "1" && cell("residuebase") === "3");
-		const res64 = cells.find((each) => /^[0-9a-f]{16}$/i.test(each))?.toUpperCase();
-		return testOf(exponent, isPrp ? "PRP" : "LL", isComparable ? res64 : undefined);
+		const res64 = cells.find((candidate) => /^[0-9a-f]{16}$/i.test(candidate))?.toUpperCase();
+		return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? res64 : undefined);
 	},
-	factor: ({ exponent, cell }) => factorOf(exponent, cell("factor")),
-	factors: ({ exponent, cell }) => factorOf(exponent, cell("factors")),
-	k: ({ exponent, cell }) => factorOf(exponent, cell("k")),
+	factor: ({ exponent, cell }) => factorFact(exponent, cell("factor")),
+	factors: ({ exponent, cell }) => factorFact(exponent, cell("factors")),
+	k: ({ exponent, cell }) => factorFact(exponent, cell("k")),
 };
 
 /** A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all factors have. Division tells which. */
-function factorOf(exponent: number, text: string): Reading {
+function factorFact(exponent: number, text: string): ParsedLine {
 	const digits = digitsOf(text);
 	if (!/^\d{1,100}$/.test(digits)) return "not understood";
 	const p = BigInt(exponent);
@@ -134,13 +135,13 @@ function factorOf(exponent: number, text: string): Reading {
 }
 
 /** A result that reports a prime is ignored: the exponent stays in the search and is tested like any other. */
-function testOf(exponent: number, kind: "LL" | "PRP", res64: string | undefined): Reading {
+function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedLine {
 	if (isResidueOfPrime(kind, res64 ?? null)) return null;
 	return { exponent, kind, isComposite: true, ...(res64 === undefined ? {} : { res64 }) };
 }
 
 /** Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in upper case. */
-function readResult(text: string, isWanted: (exponent: number) => boolean): Reading {
+function parseResultLine(text: string, isWanted: (exponent: number) => boolean): ParsedLine {
 	let fields: ReadonlyMap<string, string>;
 	try {
 		const entries = Object.entries(JSON.parse(text) as object);
@@ -155,7 +156,7 @@ function readResult(text: string, isWanted: (exponent: number) => boolean): Read
 	if (!isWanted(exponent)) return null;
 	const [factor] = /\d+/.exec(field("factors")) ?? [];
 	const [status, worktype] = [field("status"), field("worktype")];
-	if (status === "F" && factor !== undefined) return factorOf(exponent, factor);
+	if (status === "F" && factor !== undefined) return factorFact(exponent, factor);
 	if (status === "NF" && field("rangecomplete") !== "false") {
 		if (worktype === "TF") return { exponent, bits: number("bithi"), b1: 0, b2: 0 };
 		// ECM and P+1 results have b1 and b2 as well, but these say nothing about P-1.
@@ -164,7 +165,7 @@ function readResult(text: string, isWanted: (exponent: number) => boolean): Read
 	if (status !== "C" || fields.has("known-factors")) return null;
 	const isPrp = worktype.startsWith("PRP");
 	const isComparable = !isPrp || (worktype === "PRP-3" && field("residue-type") === "1");
-	return testOf(exponent, isPrp ? "PRP" : "LL", isComparable ? field("res64").toUpperCase() : undefined);
+	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? field("res64").toUpperCase() : undefined);
 }
 
 function wholeNumber(text: string): number | null {
@@ -178,11 +179,11 @@ function digitsOf(text: string): string {
 }
 
 function delimiterOf(line: string): string {
-	return ["\t", ";"].find((each) => line.includes(each)) ?? ",";
+	return ["\t", ";"].find((candidate) => line.includes(candidate)) ?? ",";
 }
 
 /** Splits a CSV line. Quoted cells may contain the delimiter. */
-function cellsOf(line: string, delimiter: string): readonly string[] {
+function splitCells(line: string, delimiter: string): readonly string[] {
 	if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
 	const cells = line.matchAll(new RegExp(`(?:^|${delimiter})\\s*(?:"((?:[^"]|"")*)"|([^${delimiter}]*))`, "g"));
 	return [...cells].map(([, quoted, plain = ""]) => (quoted?.replaceAll('""', '"') ?? plain).trim());

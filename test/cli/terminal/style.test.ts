@@ -1,15 +1,15 @@
 // When the output has colours, when it is JSON, and when a full-screen picture is possible.
 import { expect, it } from "vitest";
-import { canDraw, lookOf } from "../../../src/cli/terminal/look.ts";
+import { canDraw, chooseStyle } from "../../../src/cli/terminal/style.ts";
 
 const TERMINAL = { TERM: "xterm-256color" };
 
 const cases: readonly [
 	what: string,
-	asked: Parameters<typeof lookOf>[0],
+	format: Parameters<typeof chooseStyle>[0],
 	isTerminal: boolean,
 	environment: NodeJS.ProcessEnv,
-	look: ReturnType<typeof lookOf>,
+	style: ReturnType<typeof chooseStyle>,
 ][] = [
 	["a terminal", null, true, TERMINAL, "coloured"],
 	["a pipe", null, false, TERMINAL, "json"],
@@ -21,12 +21,12 @@ const cases: readonly [
 	["a terminal without TERM", null, true, {}, "plain"],
 ];
 
-it.each(cases)("%s", (_what, asked, isTerminal, environment, look) => {
-	expect(lookOf(asked, { isTerminal, environment, platform: "linux" })).toBe(look);
+it.each(cases)("%s", (_what, format, isTerminal, environment, style) => {
+	expect(chooseStyle(format, { isTerminal, environment, platform: "linux" })).toBe(style);
 });
 
 it("Windows has no TERM, but colours", () => {
-	expect(lookOf(null, { isTerminal: true, environment: {}, platform: "win32" })).toBe("coloured");
+	expect(chooseStyle(null, { isTerminal: true, environment: {}, platform: "win32" })).toBe("coloured");
 });
 
 it("NO_COLOR does not prevent pictures, but a dumb terminal or a pipe does", () => {

@@ -1,0 +1,98 @@
+// Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of daemon/reports/log-lines.ts. For example,
+// {"node":5001,"msg":"prime found","exponent":13,...} becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
+import { attempt } from "../../common/attempt.ts";
+import { LOG_LINES, shortKey, type Tone } from "../../daemon/reports/log-lines.ts";
+import { type Paint, sanitize } from "./style.ts";
+
+export interface LogRecord {
+	readonly level: string;
+	/** ISO 8601. */
+	readonly time: string;
+	readonly node: number;
+	readonly msg: string;
+	readonly [field: string]: unknown;
+}
+
+export interface LogEvent {
+	/** Unix milliseconds. */
+	readonly at: number;
+	/** The ids of the nodes that are the subject of the sentence. Empty for messages of a cluster itself. */
+	readonly nodes: readonly number[];
+	readonly tone: Tone;
+	/** The sentence without its subject. */
+	readonly text: string;
+}
+
+type NamesById = Readonly<Record<number, string>>;
+
+const LINES_BY_MSG = new Map(Object.values(LOG_LINES).map((line) => [line.text, line]));
+const COMMON_FIELDS = new Set(["level", "time", "node", "msg", "pid"]);
+const NODE_ID_FIELDS = new Set(["peer", "originator", "finder"]);
+
+/** Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It remembers the names that nodes log. */
+export function createLogFormatter(paint: Paint): (line: string) => string {
+	const names: Record<number, string> = {};
+	return (line) => {
+		const record = parseRecord(line);
+		if (record === null) return line;
+		const { node, name } = record;
+		if (typeof name === "string") names[node] = name;
+		// Two nodes may have the same name, so the id is shown as well.
+		return formatEvent(toEvent(record, names), { [node]: `${node} ${names[node] ?? ""}`.trimEnd() }, paint);
+	};
+}
+
+/** Returns null if the line is not in the format of the log. */
+export function parseRecord(line: string): LogRecord | null {
+	const record: unknown = attempt(() => JSON.parse(line), null);
+	const isRecord = typeof record === "object" && record !== null && "msg" in record && "node" in record && "time" in record;
+	return isRecord ? (record as LogRecord) : null;
+}
+
+export function toEvent(record: LogRecord, names: NamesById): LogEvent {
+	const line = LINES_BY_MSG.get(record.msg);
+	const tone = line?.tone ?? toneOf(line?.level ?? record.level);
+	return { at: Date.parse(record.time), nodes: [record.node], tone, text: sanitize(sentenceOf(record, names)) };
+}
+
+/** Returns a line such as "13:02:12 Cole and Gage met". */
+export function formatEvent({ at, nodes, tone, text }: LogEvent, names: NamesById, paint: Paint): string {
+	const labels = nodes.map((node) => sanitize(names[node] ?? String(node)));
+	const subject = labels.length < 2 ? labels.join("") : `${labels.slice(0, -1).join(", ")} and ${labels.at(-1)}`;
+	return `${paint.dim(timeOfDay(at))} ${paint.bold(subject)}${subject === "" ? "" : " "}${paint.tone[tone](text)}`;
+}
+
+/** Returns the local time as HH:MM:SS. */
+export function timeOfDay(at: number): string {
+	return new Date(at).toTimeString().slice(0, 8);
+}
+
+/** A log line without a template is shown as its `msg` and its fields. */
+function sentenceOf(record: LogRecord, names: NamesById): string {
+	const sentence = LINES_BY_MSG.get(record.msg)?.sentence;
+	if (sentence === undefined) {
+		const fields = Object.keys(record).filter((field) => !COMMON_FIELDS.has(field));
+		return [record.msg, ...fields.map((field) => `${field} ${toText(record[field])}`)].join(", ");
+	}
+	const fieldText = (field: string): string => {
+		const value = record[field];
+		if (NODE_ID_FIELDS.has(field) && typeof value === "number") return names[value] ?? String(value);
+		return field === "key" ? shortKey(toText(value)) : toText(value);
+	};
+	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is empty.
+	return (typeof sentence === "string" ? sentence : sentence(fieldText))
+		.replaceAll(/\[(.*?\{(\w+)\}.*?)\]/g, (_, part: string, field: string) => (fieldText(field) === "" ? "" : part))
+		.replaceAll(/\{(\w+)\}/g, (_, field: string) => fieldText(field));
+}
+
+function toneOf(level: string): Tone {
+	if (level === "error" || level === "fatal") return "error";
+	return level === "warn" ? "warn" : "quiet";
+}
+
+function toText(value: unknown): string {
+	if (value === undefined || value === null) return "";
+	if (typeof value === "string") return value;
+	if (Array.isArray(value)) return value.map(toText).join(", ");
+	return typeof value === "object" && "message" in value ? String(value.message) : JSON.stringify(value);
+}

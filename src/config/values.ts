@@ -1,0 +1,161 @@
+// Parsers for the values of options, which the option tables refer to. Each takes a text and returns the value. For a bad text it throws an Error such as
+// "must be a number from 0 to 1", to which reading.ts adds the name of the option.
+import { existsSync, readFileSync } from "node:fs";
+import { availableParallelism, homedir } from "node:os";
+import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
+import { printableName } from "../common/printable-name.ts";
+import { encodingOf } from "../common/text-encoding.ts";
+import { type NetworkKey, parseNetworkKey } from "../net/network-key.ts";
+import { explainFileError } from "../platform/file-error.ts";
+
+function number(pattern: RegExp, min: number, max: number, description: string): (text: string) => number {
+	return (text) => {
+		const value = pattern.test(text) ? Number(text) : Number.NaN;
+		if (!(value >= min && value <= max)) throw new Error(`must be ${description}`);
+		return value;
+	};
+}
+
+export function integer(min: number, max: number): (text: string) => number {
+	return number(/^\d+$/, min, max, `a whole number from ${min} to ${max}`);
+}
+
+export function decimal(min: number, max: number, description: string): (text: string) => number {
+	return number(/^\d*\.?\d+$/, min, max, description);
+}
+
+/** Parses a number of compute processes, or "all" for one per core. */
+export function workerCount(min: number, cores: number = availableParallelism()): (text: string) => number {
+	const max = Math.max(cores, 256);
+	const count = number(/^\d+$/, min, max, `all, or a whole number from ${min} to ${max}`);
+	return (text) => (text === "all" ? cores : count(text));
+}
+
+export const port = integer(1, 65_535);
+export const gib = decimal(0, 1_000_000, "a number of GiB");
+export const share = decimal(0, 1, "a number from 0 to 1");
+
+/** Parses a number of seconds. Returns milliseconds. */
+export function seconds(text: string): number {
+	return decimal(0.05, 86_400, "a number of seconds from 0.05 to 86400")(text) * 1_000;
+}
+
+export function oneOf<T extends string>(values: readonly T[]): (text: string) => T {
+	return (text) => {
+		const value = values.find((candidate) => candidate === text);
+		if (value === undefined) throw new Error(`must be one of ${values.join(", ")}`);
+		return value;
+	};
+}
+
+/** The ways to write the home folder that a shell or cmd.exe would expand. */
+const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[/\\])/;
+
+/** Parses a path. Quotes and the home folder are handled here because no shell does that for config files, services, or --dir=~/x. */
+export function path(text: string): string {
+	const unquoted = withoutQuotes(text);
+	// Earlier releases created a folder literally called ~, and its data must still be found.
+	if (existsSync(unquoted)) return unquoted;
+	if (/^~[^/\\]/.test(unquoted)) throw new Error("must begin with / or ~/, as only a shell knows the home folders of other users");
+	return unquoted.replace(HOME_PREFIX, () => homedir());
+}
+
+/** Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them part of the value. */
+export function withoutQuotes(text: string): string {
+	// Earlier releases created folders with the quotes in their names, and their data must still be found.
+	return existsSync(text) ? text : text.replace(/^(["'])(.*)\1$/s, "$2");
+}
+
+export function list(text: string): string[] {
+	return text
+		.split(",")
+		.map((part) => part.trim())
+		.filter((part) => part !== "");
+}
+
+export function address(text: string): string {
+	const parsed = parseAddress(text);
+	if (parsed === undefined) throw new Error(`must be ${suggestAddress(text) ?? "PORT or HOST:PORT"}`);
+	return formatAddress(parsed);
+}
+
+/** Suggests a correction for a host without a port, an IPv6 address without brackets, a name with non-ASCII letters, or a URL. */
+function suggestAddress(text: string): string | undefined {
+	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*$/, "");
+	// A number with fewer than four digits is more likely the last group of an IPv6 address than a port.
+	const [, host = bare, portText = "PORT"] = /^(.*):(\d{4,5})$/.exec(bare) ?? [];
+	const isIpv6 = host.includes(":") && parseHost(host) !== undefined;
+	const corrected = isIpv6 ? `[${host}]:${portText}` : `${asciiName(host) ?? host}:${portText}`;
+	const looksLikeAddress = /[:./\P{ASCII}]/u.test(text);
+	return looksLikeAddress && corrected !== text && parseAddress(corrected.replace("PORT", "1")) !== undefined ? corrected : undefined;
+}
+
+/** Converts a name with non-ASCII letters to Punycode, as DNS requires. Returns undefined for other names. */
+function asciiName(name: string): string | undefined {
+	return /\P{ASCII}/u.test(name) ? URL.parse(`http://${name}/`)?.hostname : undefined;
+}
+
+export function addresses(text: string): string[] {
+	return [...new Set(list(text).map(address))];
+}
+
+export function hostName(text: string): string {
+	const host = parseHost(text);
+	if (host === undefined) throw new Error(`must be ${asciiName(text) ?? "a host name or an IP address"}`);
+	return host;
+}
+
+/** Parses the HTTP address of a node: PORT on this machine, HOST:PORT, or a URL. Returns a URL without a slash at the end. */
+export function httpRoot(text: string): string {
+	const parsed = parseAddress(text);
+	const url = URL.parse(parsed === undefined ? text : `http://${formatAddress(parsed)}`);
+	if (url !== null && /^https?:$/.test(url.protocol)) return `${url.origin}${url.pathname.replace(/\/+$/, "")}`;
+	const suggestion = text.includes("//") ? undefined : suggestAddress(text);
+	throw new Error(`must be ${suggestion ?? "PORT, HOST:PORT or http://HOST:PORT"}`);
+}
+
+export function httpRoots(text: string): string[] {
+	return list(text).map(httpRoot);
+}
+
+/** Parses the name of a network to join. Values such as "true" are refused, because they mean that the user mistook --join for a flag. */
+export function networkName(text: string): string {
+	if (!/^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,63}$/u.test(text) || /^(true|false|yes|no)$/.test(text))
+		throw new Error("must be the name of a network: up to 64 letters, digits, spaces, dots, _ and -");
+	return text.normalize();
+}
+
+/** Parses the name of a node, a user or a computer. */
+export function nodeName(text: string): string {
+	return printableName(text, 64);
+}
+
+export function networkKey(file: string): NetworkKey {
+	let text: string;
+	try {
+		text = readTextFile(path(file));
+	} catch (error) {
+		throw new Error(`must be a file created with gimps-node key (${explainFileError(error, file)})`, { cause: error });
+	}
+	const key = parseNetworkKey(text.trim());
+	if (key === undefined) throw new Error("must be a file created with gimps-node key, copied completely");
+	return key;
+}
+
+/** Reads a text file in any encoding that editors use: UTF-8, or on Windows UTF-16 or Windows-1252, with or without a byte-order mark. */
+export function readTextFile(file: string): string {
+	const bytes = readFileSync(file);
+	try {
+		return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+	} catch {
+		process.stderr.write(`${file} is not in UTF-8, so it is read as Windows-1252: save it as UTF-8 if a name comes out garbled\n`);
+		return new TextDecoder("windows-1252").decode(bytes);
+	}
+}
+
+/** Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only "true" as true: a mistyped value never turns anything on. */
+export function flag(text: string): boolean {
+	if (/^(|0|n|no|off|false)$/i.test(text)) return false;
+	if (!/^true$/i.test(text)) throw new Error("must be true or false");
+	return true;
+}
