@@ -89,7 +89,7 @@ export async function runCluster(
 		dashboard: http.url.replace("127.0.0.1", "localhost"),
 		cluster,
 		http,
-		staleAfterSeconds: config["stale-after"],
+		staleAfterSeconds: config["stale-after"] / 1_000,
 		onQuit: () => void stop(),
 	});
 	warn = (text) => output.say(text, "warn");

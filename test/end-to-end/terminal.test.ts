@@ -6,6 +6,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import type { ClusterState } from "../../src/http/contract.ts";
 import { QUICK, type DaemonProcess, CLI } from "./daemon-process.ts";
 import { Ground } from "./ground.ts";
 import { freePorts } from "./ports.ts";
@@ -64,6 +65,22 @@ test.skipIf(!hasScript)("a cluster shows the live view, and restores the termina
 		.trimEnd()
 		.split("\n");
 	expect(lines.map((line): { msg: string } => JSON.parse(line)).at(-1)?.msg).toBe("node stopped");
+});
+
+test.skipIf(!hasScript)("the live view counts down to the eviction of a silent node", async () => {
+	const { started } = await cluster();
+	await sees(started, /\w+ and \w+\S* \S*met/);
+	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
+	const { nodes } = (await (await fetch(`http://127.0.0.1:${dashboardPort}/cluster`)).json()) as ClusterState;
+	const pid = nodes[0]!.pid!;
+	process.kill(pid, "SIGSTOP");
+	try {
+		await sees(started, /silent for \d+ s, will be evicted in \d s/);
+	} finally {
+		process.kill(pid, "SIGCONT");
+	}
+	started.child.stdin!.write(CTRL_C);
+	await started.ended;
 });
 
 test.skipIf(!hasScript)("a cluster writes plain lines on a dumb terminal", async () => {
