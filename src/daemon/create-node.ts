@@ -1,156 +1,116 @@
-// The composition root: createNode() makes the components of a daemon and connects them, in the order of their dependencies. Events of all components
-// reach the core through one function, feed; the driver gives the core's outputs back to them. src/node/create-core.ts composes a node without files.
+// The composition root: createNode() builds the components of a daemon and wires them together. daemon.ts calls it, and starts and stops the result.
+// At the centre is the core, a state machine without I/O that contains the protocol and the search. Data flows in a circle:
+//
+//   transport, engine, database, ...  --feed(input)-->  driver  -->  core  --outputs-->  driver  -->  transport, engine, database, ...
+//
+// The driver also shows each output to the recorder, which turns it into log lines and into what the HTTP API reports.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { DhtPackage } from "hyperdht";
 import { formatAddress, isLoopback, parseAddress } from "../common/address.ts";
 import { type NodeConfig, PUBLIC_NETWORK } from "../config/options.ts";
-import type { Core } from "../node/core.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { SwarmOptions } from "../net/swarm/swarm.ts";
+import { Transport } from "../net/transport.ts";
 import { type CoreOptions, createCore } from "../node/create-core.ts";
 import { Driver } from "../node/driver.ts";
 import type { Input } from "../node/events.ts";
-import type { Engine } from "../engine/engine.ts";
-import type { Identity } from "../storage/identity.ts";
-import { hashText } from "../storage/signatures.ts";
-import type { Ledger } from "../storage/open-ledger.ts";
-import type { Respond } from "../protocol/respond.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import { wireForm } from "../protocol/messages/kinds.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../protocol/messages/parse.ts";
+import type { Respond } from "../protocol/respond.ts";
 import { dividesMersenne, refutes } from "../search/exponents.ts";
-import type { BatchesRead } from "../search/shared/events.ts";
-import type { SwarmOptions } from "../net/swarm/swarm.ts";
-import { Transport } from "../net/transport.ts";
-import { createEngineAdapter, type EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
-import { openProofFiles } from "./proof-files.ts";
+import type { Want } from "../search/payloads.ts";
+import type { Identity } from "../storage/identity.ts";
+import type { Ledger } from "../storage/open-ledger.ts";
+import { hashText } from "../storage/signatures.ts";
+import { EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
 import { KnownLists } from "./known-lists.ts";
 import { LinkConditioner } from "./link-conditioner.ts";
-import { shareChecks } from "./shared-checks.ts";
-import { SystemClock } from "./system-clock.ts";
-import { createVerifier } from "./verifier.ts";
-import { type EventRecorder, recordEvents } from "./reports/event-recorder.ts";
+import { ProofFiles } from "./proof-files.ts";
+import { EventRecorder } from "./reports/event-recorder.ts";
 import type { Logger } from "./reports/log.ts";
 import type { LogName } from "./reports/log-lines.ts";
-import type { Work } from "./reports/search-rate.ts";
-import { reloading } from "./respond-file.ts";
+import { withReloading } from "./respond-file.ts";
+import { SharedChecks } from "./shared-checks.ts";
+import { SystemClock } from "./system-clock.ts";
+import { createVerifier } from "./verifier.ts";
 
-/** Short tests requested in advance for each worker: small exponents are tested side by side, eight at a time, while the next eight and some to spare wait. */
-const ASKED_AHEAD = 20;
-const GIB = 2 ** 30;
+/** A worker tests eight small exponents at a time. With this many requested, the next eight and a few more are already waiting. */
+const QUEUED_TESTS_PER_WORKER = 20;
 
-/** Parts of a node that are opened before the others, because that takes time or may fail. */
+/** What daemon.ts opens beforehand, because opening it takes time or may fail. */
 export interface Resources {
 	readonly log: Logger;
-	readonly ledger: Ledger;
+	readonly database: Ledger;
 	readonly identity: Identity;
-	/** Two pools of compute processes: one for the search, one for claims and proofs of peers, so that neither waits for the other. */
-	readonly engines: readonly [search: Engine, claims: Engine];
+	/** Two pools of compute processes, so that the search and the checks of peers' claims and proofs do not wait for each other. */
+	readonly searchEngine: Engine;
+	readonly checkEngine: Engine;
+	/** The DHT library; null without --join. */
 	readonly dht: DhtPackage | null;
-	/** The user's function that answers the messages of the base protocol. */
-	readonly respond?: Respond | undefined;
-	readonly isStopping: () => boolean;
+	/** The user's own function for answering messages (--respond). */
+	readonly respond: Respond | undefined;
 }
 
-export interface DaemonNode {
-	readonly core: Core;
-	readonly driver: Driver;
-	readonly clock: SystemClock;
-	readonly transport: Transport;
-	/** Between driver and transport: delays, holds or drops messages for a cluster. */
-	readonly conditioner: LinkConditioner;
-	readonly engines: Resources["engines"];
-	/** Runs the tests that the core requests. */
-	readonly work: EngineAdapter;
-	/** Tests of claims, which nodes of one cluster share. */
-	readonly checks: ReturnType<typeof shareChecks>;
-	readonly ledger: Ledger;
-	/** Imported lists of factors and tests. */
-	readonly lists: KnownLists;
-	readonly recorder: EventRecorder;
-	/** Work since the start. */
-	readonly workDone: () => Work;
-}
+export type DaemonNode = ReturnType<typeof createNode>;
 
-export function createNode(config: NodeConfig, id: number, resources: Resources): DaemonNode {
-	const { log, ledger, identity, engines, respond, isStopping } = resources;
-	const [engine, checkEngine] = engines;
+export function createNode(config: NodeConfig, id: number, resources: Resources, isStopping: () => boolean) {
+	const { database, identity, searchEngine, checkEngine, respond } = resources;
 	const clock = new SystemClock();
-
-	const recorder = recordEvents(log, clock.now);
-	/** Logs a failure, unless it only comes from stopping the node. */
-	const reportFailure = (name: LogName, facts: object): void => {
+	const recorder = new EventRecorder(resources.log, clock.now);
+	/** Stopping the node makes running work fail, which is not worth logging. */
+	const logFailure = (name: LogName, facts: object): void => {
 		if (!isStopping()) recorder.write(name, facts);
 	};
-
-	// The driver is created last, and no component reports an event before that.
+	// The components refer to each other through callbacks like this one. None is called before createNode() has returned.
 	const feed = (input: Input): void => driver.feed(input);
-	const lists = new KnownLists({
-		config,
-		key: identity.publicKey,
-		feed,
-		unwritten: () => core.shared?.journals.writer.pending ?? null,
-		isSettled: (exponent) => core.isSettled(exponent),
-		onFailure: (error) => reportFailure("ledger", { ledger: error.message }),
-	});
+
 	const core = createCore(coreOptions(config, id, identity), {
 		random: Math.random,
 		challenge: () => randomBytes(32).toString("base64url"),
-		// Synchronous, because a signature takes only some 50 microseconds.
+		// Synchronous, because a signature takes only about 50 microseconds.
 		sign: (text) => identity.sign(text),
 		hash: hashText,
 		refutes,
 		secondsPerCheck: (exponent) => secondsPerCheck(checkEngine, exponent),
 		isFactor: dividesMersenne,
-		isListedComposite: (exponent) => lists.isListedComposite(exponent),
-		secondsPerTest: (exponent) => engine.estimateSeconds(exponent),
-		shareDone: (exponent) => work.shareDone(exponent),
-		...(respond && {
-			respond: reloading(respond, config.respond!, {
-				onFault: (fault) => recorder.write("respond-failed", fault),
-				onReload: () => recorder.write("respond-reloaded", {}),
-				isStopping,
-			}),
-		}),
+		isListedComposite: (exponent): boolean => lists.isListedComposite(exponent),
+		secondsPerTest: (exponent) => searchEngine.estimateSeconds(exponent),
+		shareDone: (exponent): number => tests.shareDone(exponent),
+		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
 	});
 
 	// Network
+	const limits = {
+		linkLimit: config["max-links"],
+		lineLimitBytes: config["max-line-kib"] * 1_024,
+		linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
+	};
+	const swarm = swarmOptions(config, resources, recorder, feed);
 	const transport = new Transport(
-		{
-			host: config.host,
-			port: config.port,
-			limits: {
-				linkLimit: config["max-links"],
-				lineLimitBytes: config["max-line-kib"] * 1_024,
-				linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
-			},
-			networkKey: config["network-key"] ?? undefined,
-			swarm: swarmOf(config, resources, recorder, (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack })),
-		},
+		{ host: config.host, port: config.port, limits, networkKey: config["network-key"] ?? undefined, swarm },
 		{
 			opened: (link) => feed({ type: "opened", opened: link }),
 			dialFailed: (address, reason) => feed({ type: "dial-failed", address, reason }),
 			line: (link, line) => {
 				const received = parseMessage(line);
-				if (!conditioner.admits(received)) return;
-				if (received.kind !== "fault") return feed({ type: "received", link, received });
-				feed({ type: "received", link, received: { ...received, fault: { ...received.fault, hint: mistakeIn(line) } } });
+				// An invalid line is a protocol violation ("fault"). The hint helps people who write their own node to find their mistake.
+				if (received.kind === "fault")
+					feed({ type: "received", link, received: { ...received, fault: { ...received.fault, hint: mistakeIn(line) } } });
+				else if (conditioner.admits(received)) feed({ type: "received", link, received });
 			},
 			fault: (link, code) => feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
-			unfinished: ({ link, address }, rest) => {
-				const hint = mistakeInRest(rest);
-				if (hint === undefined) return;
-				const fault = { code: "no-newline", hint } as const;
-				recorder.performed({ type: "fault", link, peer: null, fault }, Date.now());
-				recorder.write("first-fault", { peer: null, address, ...fault });
-			},
+			unfinished: ({ address }, rest) => recorder.onMissingNewline(address, mistakeInRest(rest)),
 			closed: (link, reason) => {
 				recorder.messageLog.counts.links_closed++;
 				feed({ type: "closed", link, reason });
 			},
-			refused: (host, reason) => recorder.refused(host, reason),
+			refused: (host, reason) => recorder.onConnectionRefused(host, reason),
 		},
 	);
+	// Outgoing messages pass through the conditioner, with which a cluster can delay or drop them.
 	const conditioner = new LinkConditioner({
 		send: (to, message) => {
 			const links = to.map(({ link }) => link);
@@ -163,18 +123,26 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 	});
 
 	// Computation
-	const proofs = openProofFiles({
-		folder: join(folderOf(config), "proofs"),
-		diskBytes: config["proof-disk"] * GIB,
+	const lists = new KnownLists({
+		config,
+		key: identity.publicKey,
+		feed,
+		unpublishedRecords: () => core.shared?.journals.writer.pending ?? null,
+		isResolved: (exponent) => core.isSettled(exponent),
+		onFailure: (error) => logFailure("ledger", { ledger: error.message }),
+	});
+	const proofs = new ProofFiles({
+		folder: join(nodeFolder(config), "proofs"),
+		maxBytes: config["proof-disk"] * 2 ** 30,
 		engine: checkEngine,
 		feed,
-		onFailure: (error) => reportFailure("proof-failed", { reason: error.message }),
+		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
-	const checks = shareChecks(checkEngine);
-	const work = createEngineAdapter({
+	const sharedChecks = new SharedChecks(checkEngine);
+	const tests = new EngineAdapter({
 		config,
-		engine,
-		checkEngine: checks,
+		searchEngine,
+		checkEngine: sharedChecks,
 		proofs,
 		feed,
 		triedElsewhere: (exponent) => lists.triedElsewhere(exponent),
@@ -182,19 +150,22 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 			const agrees = lists.agreesWith(exponent, outcome);
 			if (agrees !== null) recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
 		},
-		onFailure: (name, error) => reportFailure(name, { err: error }),
+		onFailure: (name, error) => logFailure(name, { err: error }),
 	});
 
-	// Storage
-	let unreadable: string | null = null;
-	/** Peers may ask for a damaged batch again and again, so each error is logged once. */
-	const nothingRead = ({ message }: Error): BatchesRead => {
-		if (message !== unreadable) recorder.write("ledger", { ledger: message });
-		unreadable = message;
-		return { batches: [], bytes: 0, remaining: [] };
+	// Storage. Peers may ask for a damaged batch of results again and again, so a repeated error is not logged.
+	let lastReadError = "";
+	const readBatches = async (requestId: number, wants: readonly Want[]): Promise<void> => {
+		const result = await database.batches(wants).catch(({ message }: Error) => {
+			if (message !== lastReadError) recorder.write("ledger", { ledger: message });
+			lastReadError = message;
+			return { batches: [], bytes: 0, remaining: [] };
+		});
+		feed({ type: "batches-read", id: requestId, ...result });
 	};
 
-	const driver = new Driver(core, {
+	// One handler for each output of the core. node/events.ts describes them.
+	const driver: Driver = new Driver(core, {
 		clock,
 		observer: recorder,
 		connections: {
@@ -207,32 +178,29 @@ export function createNode(config: NodeConfig, id: number, resources: Resources)
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		storage: {
-			write: (records, durable, onStored) => void ledger.keep(records, { durable }).then(() => onStored(null), onStored),
-			"read-batches": ({ id: order, wants }) =>
-				void ledger
-					.batches(wants)
-					.catch(nothingRead)
-					.then((read) => feed({ type: "batches-read", id: order, ...read })),
+			write: (records, durable, onStored) => void database.keep(records, { durable }).then(() => onStored(null), onStored),
+			"read-batches": (output) => void readBatches(output.id, output.wants),
 		},
 		signatures: createVerifier(feed),
 		engine: {
-			test: ({ exponent, kind }) => work.test(exponent, kind),
-			cancel: ({ exponent }) => work.cancel(exponent),
-			check: ({ exponent }) => work.check(exponent),
+			test: ({ exponent, kind }) => tests.test(exponent, kind),
+			cancel: ({ exponent }) => tests.cancel(exponent),
+			check: ({ exponent }) => tests.check(exponent),
 		},
 		proofs: {
-			"read-piece": ({ id: order, hash, at }) => proofs.read(order, hash, at),
-			"store-piece": ({ hash, at, bytes }) => proofs.keep(hash, at, bytes),
+			"read-piece": (output) => proofs.readPiece(output.id, output.hash, output.at),
+			"store-piece": ({ hash, at, bytes }) => proofs.storePiece(hash, at, bytes),
 			"check-proof": ({ exponent, hash }) => proofs.check(exponent, hash),
 			"drop-proof": ({ hash }) => proofs.drop(hash),
 		},
 	});
-	const workDone = (): Work => ({ tests: work.testsDone, squarings: engines.reduce((sum, one) => sum + one.squarings(), 0) });
-	return { core, driver, clock, transport, conditioner, engines, work, checks, ledger, lists, recorder, workDone };
+	const engines = [searchEngine, checkEngine];
+	const workDone = () => ({ tests: tests.testsDone, squarings: searchEngine.squarings() + checkEngine.squarings() });
+	return { core, driver, clock, transport, conditioner, engines, tests, sharedChecks, database, lists, recorder, workDone };
 }
 
 /** The folder for everything that belongs to this node alone. */
-export function folderOf(config: NodeConfig): string {
+export function nodeFolder(config: NodeConfig): string {
 	return join(config["data-dir"], `node-${config.id ?? config.port}`);
 }
 
@@ -241,11 +209,11 @@ function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Identit
 	return {
 		id,
 		peers: config.peers,
-		// If its id is not its port, other nodes of the machine cannot derive its address from the id.
+		// Nodes on one machine take each other's id for the port. If that is wrong for this node, it has to tell them its address.
 		advertise: config.advertise ?? (id !== port && isLoopback(host) ? formatAddress({ host, port }) : null),
 		timing: {
 			...TIMING,
-			// A node pauses between finds so that users can follow. A run that ends with its search range needs no pauses.
+			// A node pauses between finds so that users can follow. A run that exits at the end of its search range needs no pauses.
 			generateEveryMs: config["generate-every"] ?? (config["exit-when-done"] ? 0 : TIMING.generateEveryMs),
 			pingEveryMs: config["ping-every"],
 			evictEveryMs: config["evict-every"],
@@ -257,35 +225,27 @@ function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Identit
 		firstMessageId: Date.now(),
 		searches: workers > 0,
 		search: config.search,
-		searchOptions: { key, from, to, workers, testsAtOnce: workers * ASKED_AHEAD, doubleCheck },
+		searchOptions: { key, from, to, workers, testsAtOnce: workers * QUEUED_TESTS_PER_WORKER, doubleCheck },
 	};
 }
 
-/** Undefined for a node without --join. */
-function swarmOf(
-	config: NodeConfig,
-	{ dht, identity }: Resources,
-	recorder: EventRecorder,
-	onFound: SwarmOptions["onFound"],
-): SwarmOptions | undefined {
-	if (config.join === null || dht === null) return undefined;
-	const { join: name, quiet, relay } = config;
-	const isForEverybody = name === PUBLIC_NETWORK && config["network-key"] === null;
-	const isRelay = relay ?? (isForEverybody && !quiet);
+/** The options for finding peers over the internet, through a DHT. Undefined without --join. */
+function swarmOptions(config: NodeConfig, resources: Resources, recorder: EventRecorder, feed: Driver["feed"]): SwarmOptions | undefined {
+	const { join: name, quiet } = config;
+	if (name === null || resources.dht === null) return undefined;
+	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
+	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
+	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
 	return {
-		package: dht,
+		package: resources.dht,
 		name,
-		seed: identity.seed(),
+		seed: resources.identity.seed(),
 		bootstrap: config["dht-bootstrap"]?.flatMap((address) => parseAddress(address) ?? []) ?? null,
 		links: quiet ? QUIET_DHT_LINKS : DHT_LINKS,
 		isQuiet: quiet,
 		onRelaying: isRelay ? () => recorder.write("relaying", { hint: "--relay false ends that" }) : null,
-		onFound,
-		onTable: (answers) => recorder.write(answers ? "table-reached" : "table-missed", { join: name }),
-		onNobody: () =>
-			recorder.write("nobody-found", {
-				join: name,
-				hint: "nodes find each other only with the same --join name and the same network key (--network-key)",
-			}),
+		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
+		onTable: (isReachable) => recorder.write(isReachable ? "table-reached" : "table-missed", { join: name }),
+		onNobody: () => recorder.write("nobody-found", { join: name, hint }),
 	};
 }

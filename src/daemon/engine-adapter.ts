@@ -1,195 +1,199 @@
-// Performs the core's outputs "test", "cancel" and "check" with the engine. Checks of peers' claims do not wait for long tests, and a cancelled test is
-// never answered.
+// Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results back to the core. There are two kinds:
+// - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled test is never answered.
+// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It must not wait behind long tests of the search.
 import type { NodeConfig } from "../config/options.ts";
-import type { Input } from "../node/events.ts";
+import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgress, TestResult, TriedElsewhere } from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
-import {
-	type Engine,
-	type OverallProgress,
-	type Stage,
-	type TestKind,
-	type TestOptions,
-	type TestProgress,
-	type TestResult,
-	type TriedElsewhere,
-} from "../engine/engine.ts";
+import type { Input } from "../node/events.ts";
 import type { Verdict } from "../protocol/base/events.ts";
 import { LONGEST_CHECK_SECONDS } from "../protocol/limits.ts";
 import { isKnown, isMersenne, LARGEST_EXPONENT } from "../search/exponents.ts";
-import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { Proof } from "../search/payloads.ts";
+import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
 
-interface Running {
+/** A claim is queued behind the tests of the search if these take less than this in total. That saves starting a process for it. */
+const MAX_CLAIM_WAIT_SECONDS = 3;
+/** Claims of smaller exponents are tested in the daemon's own process, which takes 2 ms at most. */
+const MIN_ENGINE_EXPONENT = 1_300;
+/** A claim is tested only if its estimate is short, but the estimate may be wrong, or the machine busy. */
+const CLAIM_TIMEOUT_MS = 300_000;
+
+interface RunningTest {
 	readonly exponent: number;
-	/** claim: a peer claims that the exponent gives a prime. */
-	readonly purpose: "search" | "claim";
-	/** Only tests of the search can be cancelled, and only for them is there a result to wait for. */
-	readonly abort?: AbortController;
-	result?: Promise<TestResult>;
-	/** The latest reports of the engine; null before the first. */
-	progress: TestProgress | null;
-	overall: OverallProgress | null;
+	/** The engine's latest reports: on the current stage, and on all stages together. */
+	stageProgress?: TestProgress;
+	overallProgress?: OverallProgress;
 }
 
-/** The test of a claim waits for those of the search if these take less than this together. Otherwise a separate process is started for it. */
-const CLAIM_WAITS_SECONDS = 3;
-/** Smaller exponents are tested in this process, since that takes 2 ms at most. */
-const TESTED_AT_ONCE = 1_300;
-/** The test of a claim is cancelled if it takes longer: the estimate may be wrong, or the machine busy. */
-const CHECK_TIMEOUT_MS = 300_000;
+interface SearchTest extends RunningTest {
+	readonly abort: AbortController;
+	result?: Promise<TestResult>;
+}
 
-interface EngineAdapterOptions {
+interface Dependencies {
 	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
-	readonly engine: Pick<Engine, "test" | "begun" | "estimateSeconds">;
-	readonly checkEngine: Pick<Engine, "test" | "estimateSeconds">;
-	readonly proofs: Pick<ProofFiles, "plan" | "take" | "drop">;
+	readonly searchEngine: Pick<Engine, "test" | "begun" | "estimateSeconds">;
+	readonly checkEngine: Pick<Engine, "test">;
+	readonly proofs: Pick<ProofFiles, "plan" | "addOwn" | "drop">;
 	readonly feed: (input: Input) => void;
-	/** How far others looked for factors, from imported lists. */
+	/** How far others have already looked for factors, according to imported lists. */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
-	/** Called when a test of the search has ended without a factor. */
+	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
 	readonly onFailure: (name: "search-failed" | "check-failed", error: Error) => void;
 }
 
-export type EngineAdapter = ReturnType<typeof createEngineAdapter>;
+export class EngineAdapter {
+	testsDone = 0;
+	readonly #dependencies: Dependencies;
+	/** By exponent. An exponent can be in both collections: the search may reach it while a claim of it is being tested. */
+	readonly #searchTests = new Map<number, SearchTest>();
+	readonly #claimTests = new Set<RunningTest>();
 
-export function createEngineAdapter(options: EngineAdapterOptions) {
-	const { config, engine, checkEngine, proofs, feed, triedElsewhere, onResidue, onFailure } = options;
-	/** Tests of the search, by exponent. */
-	const tests = new Map<number, Running>();
-	/** Tests of claims. An exponent can be in both: the search may begin while the claim is being tested. */
-	const claimTests = new Set<Running>();
-	let testsDone = 0;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
 
-	/**
-	 * Chooses the kind of test if none is requested: PRP with a proof if that saves others a long test, otherwise Lucas-Lehmer, which is faster for
-	 * small exponents. --kind overrides this, and a test with a save file continues as the same kind.
-	 */
-	const planOf = async (exponent: number, asked: TestKind | undefined): Promise<Pick<TestOptions, "kind" | "proof">> => {
-		const { kind, search, "prove-above": leastSeconds } = config;
-		// Proofs are for other nodes, so a node that searches alone makes none.
-		const isProofUseful = search === "shared" && engine.estimateSeconds(exponent) > leastSeconds;
-		const preferred: TestKind = kind === "prp" || (kind === "auto" && isProofUseful) ? "PRP" : "LL";
-		const begunKinds = engine.begun(exponent);
-		const chosen = asked ?? (begunKinds.includes(preferred) ? preferred : (begunKinds[0] ?? preferred));
-		const proof = chosen === "PRP" && isProofUseful ? await proofs.plan(exponent) : undefined;
-		return { kind: chosen, ...(proof === undefined ? {} : { proof }) };
-	};
-	/** Removes a test of the search that has ended. Returns false if it was cancelled meanwhile. */
-	const remove = (exponent: number, running: Running): boolean => tests.get(exponent) === running && tests.delete(exponent);
-	/** Rejects only because of a bug, which ends the process. */
-	const run = async (exponent: number, kind: TestKind | undefined, running: Running, signal: AbortSignal): Promise<void> => {
+	/** Answers with the input "tested" or "test-failed". */
+	test(exponent: number, kind?: TestKind): void {
+		const test = { exponent, abort: new AbortController() };
+		this.#searchTests.set(exponent, test);
+		void this.#runSearchTest(test, kind);
+	}
+
+	cancel(exponent: number): void {
+		const test = this.#searchTests.get(exponent);
+		this.#searchTests.delete(exponent);
+		test?.abort.abort(new DOMException("the test is not wanted any more", "AbortError"));
+	}
+
+	cancelAll(): void {
+		for (const exponent of this.#searchTests.keys()) this.cancel(exponent);
+	}
+
+	/** Answers with the input "verdict". */
+	check(exponent: number): void {
+		void this.#testClaim(exponent).then((answer) => this.#dependencies.feed({ type: "verdict", exponent, ...answer }));
+	}
+
+	/** The progress of a test of the search, from 0 to 1. */
+	shareDone(exponent: number): number {
+		return this.#searchTests.get(exponent)?.overallProgress?.done ?? 0;
+	}
+
+	/** The tests that have reported progress, for GET /state. */
+	running(): TestingState[] {
+		const searches = [...this.#searchTests.values()].flatMap((test) => testingState(test, "search") ?? []);
+		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
+	}
+
+	async #runSearchTest(test: SearchTest, kind: TestKind | undefined): Promise<void> {
+		const { searchEngine, proofs, feed, triedElsewhere, onResidue, onFailure } = this.#dependencies;
+		const { exponent, abort } = test;
 		try {
-			running.result = planOf(exponent, kind).then((plan) =>
-				engine.test(exponent, { ...plan, triedElsewhere: triedElsewhere(exponent), signal, ...watch(running) }),
+			test.result = this.#plan(exponent, kind).then((plan) =>
+				searchEngine.test(exponent, { ...plan, triedElsewhere: triedElsewhere(exponent), signal: abort.signal, ...trackProgress(test) }),
 			);
-			const result = await running.result;
-			testsDone++;
-			const proof = "proof" in result && result.proof !== undefined ? await proofs.take(result.proof) : undefined;
+			const result = await test.result;
+			this.testsDone++;
+			const proof = "proof" in result && result.proof !== undefined ? await proofs.addOwn(result.proof) : undefined;
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);
-			if (remove(exponent, running)) feed({ type: "tested", exponent, outcome });
-			// The result was not wanted any more, so no node will ask for its proof.
+			if (this.#finish(test)) feed({ type: "tested", exponent, outcome });
+			// The test was cancelled, so its result will not be published, and no node will ask for its proof.
 			else if (proof !== undefined) proofs.drop(proof.hash);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
-			if (!remove(exponent, running)) return;
+			if (!this.#finish(test)) return;
 			onFailure("search-failed", error);
 			feed({ type: "test-failed", exponent });
 		}
-	};
-	/** Never rejects. If the test fails, the claim stays unverified and the failure is logged. */
-	const verdictOf = async (exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> => {
-		if (exponent < TESTED_AT_ONCE) {
-			testsDone++;
+	}
+
+	/** Removes a test that has ended. Returns false if it was cancelled meanwhile. */
+	#finish(test: SearchTest): boolean {
+		return this.#searchTests.get(test.exponent) === test && this.#searchTests.delete(test.exponent);
+	}
+
+	/**
+	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A probable-prime test (PRP) can produce a proof, which spares
+	 * other nodes the repetition of a long test. In order of precedence: the kind that the core requests, the kind of a save file, --kind, the test's length.
+	 */
+	async #plan(exponent: number, requestedKind: TestKind | undefined): Promise<Pick<TestOptions, "kind" | "proof">> {
+		const { config, searchEngine, proofs } = this.#dependencies;
+		// Proofs are for other nodes, so a node that searches alone makes none.
+		const isProofUseful = config.search === "shared" && searchEngine.estimateSeconds(exponent) > config["prove-above"];
+		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
+		const savedKinds = searchEngine.begun(exponent);
+		const savedKind = savedKinds.includes(preferredKind) ? preferredKind : savedKinds[0];
+		const kind = requestedKind ?? savedKind ?? preferredKind;
+		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent) : undefined;
+		return { kind, ...(proof && { proof }) };
+	}
+
+	/** `outcome` is the result of a test that the engine ran for this claim, which the search can publish as its own. */
+	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
+		const { searchEngine, checkEngine, onFailure } = this.#dependencies;
+		if (exponent < MIN_ENGINE_EXPONENT) {
+			this.testsDone++;
 			return { verdict: isMersenne(exponent) ? "prime" : "composite", outcome: null };
 		}
-		/** The answer if no test can be completed. */
-		const untested = { verdict: isKnown(exponent) ? "known" : "unverified", outcome: null } as const;
-		// If the search is testing it, one test is enough, unless that is cancelled or fails.
-		const searched = await tests.get(exponent)?.result?.catch(() => undefined);
-		if (searched !== undefined) return { verdict: searched.prime ? "prime" : "composite", outcome: null };
-		const seconds = [...tests.keys()].reduce((sum, tested) => sum + engine.estimateSeconds(tested), 0);
-		// If the search tests nothing, its processes may have ended.
-		const isSearchSoonFree = tests.size > 0 && seconds < CLAIM_WAITS_SECONDS;
-		const chosenEngine = isSearchSoonFree ? engine : checkEngine;
-		const running: Running = { exponent, purpose: "claim", progress: null, overall: null };
-		claimTests.add(running);
+		// If the search is testing the same exponent, we use its result, unless that test is cancelled or fails.
+		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
+		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
+		const queuedSeconds = [...this.#searchTests.keys()].reduce((sum, queued) => sum + searchEngine.estimateSeconds(queued), 0);
+		// An idle search engine has no advantage, because its processes may have exited.
+		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
+		const test: RunningTest = { exponent };
+		this.#claimTests.add(test);
 		try {
-			const result = await chosenEngine.test(exponent, { signal: AbortSignal.timeout(CHECK_TIMEOUT_MS), ...watch(running) });
-			testsDone++;
+			const result = await engine.test(exponent, { signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS), ...trackProgress(test) });
+			this.testsDone++;
 			return { verdict: result.prime ? "prime" : "composite", outcome: outcomeOf(result, undefined) };
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			onFailure("check-failed", error);
-			return untested;
+			// Without a test we can still look the exponent up in the list of known Mersenne primes.
+			return { verdict: isKnown(exponent) ? "known" : "unverified", outcome: null };
 		} finally {
-			claimTests.delete(running);
+			this.#claimTests.delete(test);
 		}
-	};
-	const cancel = (exponent: number): void => {
-		const running = tests.get(exponent);
-		tests.delete(exponent);
-		running?.abort?.abort(new DOMException("the test is not wanted any more", "AbortError"));
-	};
-	return {
-		get testsDone() {
-			return testsDone;
-		},
-		test: (exponent: number, kind?: TestKind): void => {
-			const abort = new AbortController();
-			const running: Running = { exponent, purpose: "search", abort, progress: null, overall: null };
-			tests.set(exponent, running);
-			void run(exponent, kind, running, abort.signal);
-		},
-		cancel,
-		/** Tests a peer's claim. */
-		check: (exponent: number): void => void verdictOf(exponent).then((answer) => feed({ type: "verdict", exponent, ...answer })),
-		cancelAll: (): void => [...tests.keys()].forEach(cancel),
-		shareDone: (exponent: number): number => tests.get(exponent)?.overall?.done ?? 0,
-		testing: (): TestingState[] => [...tests.values(), ...claimTests].flatMap((running) => testingState(running) ?? []),
-	};
+	}
 }
 
-function watch(running: Running): Pick<TestOptions, "onProgress" | "onOverall"> {
-	return { onProgress: (progress) => (running.progress = progress), onOverall: (progress) => (running.overall = progress) };
+function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onOverall"> {
+	return { onProgress: (progress) => (test.stageProgress = progress), onOverall: (progress) => (test.overallProgress = progress) };
 }
 
 function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
-	if (!("factor" in result))
-		return { kind: result.kind, res64: result.res64, shift: result.shift, ...(proof === undefined ? {} : { proof }) };
-	const { factor, b1 } = result;
-	return { kind: "factor", factor, ...(b1 === undefined ? {} : { b1 }) };
+	if ("factor" in result) return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
+	return { kind: result.kind, res64: result.res64, shift: result.shift, ...(proof && { proof }) };
 }
 
-/** null before the first report. */
-function testingState({ exponent, purpose, progress, overall }: Running): TestingState | null {
-	if (progress === null && overall === null) return null;
-	// During trial factoring there are no iterations yet: it reports those of the test that follows, since programs divide by them.
-	const { iteration, iterations, msPerIteration } = progress ?? { iteration: 0, iterations: exponent, msPerIteration: 0 };
-	const eta = progress === null ? overall!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
-	// Small exponents have no overall progress.
-	const stage = progress?.isConfirmation === true ? "confirmation" : (progress?.kind as Stage);
-	const whole = overall ?? { stage, done: iteration / iterations, secondsToGo: eta };
+/** Returns null before the engine's first report. */
+function testingState({ exponent, stageProgress, overallProgress }: RunningTest, purpose: "search" | "claim"): TestingState | null {
+	if (stageProgress === undefined && overallProgress === undefined) return null;
+	// Trial factoring has no iterations. We show those of the test that follows it, because clients divide by this number.
+	const { iteration, iterations, msPerIteration } = stageProgress ?? { iteration: 0, iterations: exponent, msPerIteration: 0 };
+	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
+	// For small exponents the engine reports no overall progress, so the current stage stands for the whole.
+	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
+	const overall = overallProgress ?? { stage, done: iteration / iterations, secondsToGo: eta };
 	return {
 		exponent,
 		purpose,
 		iteration,
 		iterations,
 		ms_per_iteration: msPerIteration,
-		eta: rounded(eta, 1),
-		stage: whole.stage,
-		done: rounded(whole.done, 4),
-		to_go: rounded(whole.secondsToGo, 1),
+		eta: Number(eta.toFixed(1)),
+		stage: overall.stage,
+		done: Number(overall.done.toFixed(4)),
+		to_go: Number(overall.secondsToGo.toFixed(1)),
 	};
 }
 
-function rounded(value: number, digits: number): number {
-	return Number(value.toFixed(digits));
-}
-
-/** 0 if a test would take too long. The exponent is then looked up in the list of known primes, or stays unverified. */
+/** The time that the test of a claim would take. Returns 0 if that is too long: the core then relies on the list of known primes instead. */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
 	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
 	return seconds > LONGEST_CHECK_SECONDS ? 0 : seconds;

@@ -1,5 +1,7 @@
-// Lists imported by `gimps-node known`, for a running node: the search gets their factors and skips exponents that others tested; the engine learns how
-// far others looked for factors. Checks for new lists every ten seconds.
+// Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into known.sqlite, including lists that are imported later:
+// - Their factors are verified and then published in the node's journal, its signed log of results.
+// - The search can ask whether an exponent is listed as composite, and the engine how far others have already looked for factors.
+// The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
 import type { Input } from "../node/events.ts";
@@ -7,20 +9,20 @@ import { KnownStore, type ReportedWork } from "../gimps/known/known-store.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import type { ResidueOutcome } from "../search/shared/events.ts";
 
-const LOOK_EVERY_MS = 10_000;
-/** About one signed batch of the node's log, and ten milliseconds of work. */
-const FACTORS_AT_ONCE = 2_500;
+const POLL_INTERVAL_MS = 10_000;
+/** About one signed batch of the journal, and ten milliseconds of work. */
+const FACTORS_PER_STEP = 2_500;
 /** Twenty milliseconds of work. */
-const COMPOSITES_AT_ONCE = 50_000;
-/** The pause after FACTORS_AT_ONCE, in which messages are answered and the batch is written. */
+const COMPOSITES_PER_STEP = 50_000;
+/** The pause after each step of factors. It is repeated until they have been written to the journal. */
 const PAUSE_MS = 5;
 
 interface KnownListsOptions {
 	readonly config: Pick<NodeConfig, "data-dir" | "from" | "to">;
 	readonly key: string;
-	/** Records that are not in the signed log yet; null if the node has none. */
-	readonly unwritten: () => number | null;
-	readonly isSettled: (exponent: number) => boolean;
+	/** The number of results that wait to be written to the journal; null if the node has no journal, because it searches alone. */
+	readonly unpublishedRecords: () => number | null;
+	readonly isResolved: (exponent: number) => boolean;
 	readonly feed: (input: Input) => void;
 	readonly onFailure: (error: Error) => void;
 }
@@ -28,44 +30,47 @@ interface KnownListsOptions {
 export class KnownLists {
 	readonly #options: KnownListsOptions;
 	#store: KnownStore | null = null;
-	/** Ascending. */
+	/** The exponents of the search range that are listed as composite, in ascending order. */
 	#composites: Uint32Array = new Uint32Array();
-	/** Counts in the search range; null if no list was imported. */
+	/** What the lists contain for the search range, for GET /state; null if no list was imported. */
 	counts: ReturnType<KnownStore["counts"]> | null = null;
-	#latest = 0;
+	/** The newest list that read() has seen. Lists are numbered in the order of their import. */
+	#lastListId = 0;
 	#isStopped = false;
 
 	constructor(options: KnownListsOptions) {
 		this.#options = options;
 	}
 
-	async start(): Promise<void> {
+	/** Looks for new lists and publishes their factors, until stop() is called. */
+	async watch(): Promise<void> {
 		while (!this.#isStopped) {
 			await this.read();
 			await this.#publish().catch(this.#options.onFailure);
-			await sleep(LOOK_EVERY_MS, undefined, { ref: false });
+			await sleep(POLL_INTERVAL_MS, undefined, { ref: false });
 		}
 	}
 
-	/** Reads which exponents need no test. Has to be called before the search begins. Never rejects, whatever the file contains. */
+	/** Loads the composite exponents if there is a new list. Must be called before the search begins. Never rejects, whatever the file contains. */
 	async read(): Promise<void> {
 		try {
 			const { "data-dir": dataDir, from, to } = this.#options.config;
 			const end = to ?? Number.MAX_SAFE_INTEGER;
-			if (this.#store === null && !KnownStore.isIn(dataDir)) return;
+			if (this.#isStopped || (this.#store === null && !KnownStore.isIn(dataDir))) return;
 			this.#store ??= new KnownStore(dataDir);
 			const { latest } = this.#store;
-			if (latest === this.#latest) return;
+			if (latest === this.#lastListId) return;
 			const composites: number[] = [];
-			for (let above: number | undefined = from - 1; above !== undefined && !this.#isStopped;) {
-				const some = this.#store.composites(above, end, COMPOSITES_AT_ONCE);
-				for (const exponent of some) composites.push(exponent);
-				above = some.at(-1);
+			let above: number | undefined = from - 1;
+			while (above !== undefined) {
+				const step = this.#store.composites(above, end, COMPOSITES_PER_STEP);
+				for (const exponent of step) composites.push(exponent);
+				above = step.at(-1);
 				await nextTurn();
+				if (this.#isStopped) return;
 			}
-			// stop() has closed the store meanwhile.
-			if (this.#isStopped) return;
-			[this.#composites, this.#latest] = [Uint32Array.from(composites), latest];
+			this.#composites = Uint32Array.from(composites);
+			this.#lastListId = latest;
 			this.counts = this.#store.counts(from, end);
 		} catch (error) {
 			this.#options.onFailure(error as Error);
@@ -78,7 +83,9 @@ export class KnownLists {
 	}
 
 	isListedComposite(exponent: number): boolean {
-		let [low, high] = [0, this.#composites.length];
+		// Binary search
+		let low = 0;
+		let high = this.#composites.length;
 		while (low < high) {
 			const middle = (low + high) >>> 1;
 			if (this.#composites[middle]! < exponent) low = middle + 1;
@@ -87,42 +94,40 @@ export class KnownLists {
 		return this.#composites[low] === exponent;
 	}
 
-	/** How far others looked for factors; undefined if no list has the exponent. */
+	/** How far others looked for factors; undefined if no list reports any such work. */
 	triedElsewhere(exponent: number): ReportedWork | undefined {
-		const heard = this.#store?.reported(exponent);
-		return heard !== undefined && heard.bits + heard.b1 > 0 ? heard : undefined;
+		const work = this.#store?.reported(exponent);
+		return work !== undefined && work.bits + work.b1 > 0 ? work : undefined;
 	}
 
-	/** Whether a residue of this node equals that of a list; null if no list has one of that kind. */
+	/** Whether the final residue of one of our tests equals the listed one; null if no list has a residue for this kind of test. */
 	agreesWith(exponent: number, { kind, res64 }: ResidueOutcome): boolean | null {
 		const { ll, prp } = this.#store?.reported(exponent) ?? {};
 		const known = kind === "LL" ? ll : prp;
 		return known == null ? null : known === res64;
 	}
 
-	/** Nodes that share a data folder take turns: the others already know the factors that the first one published. */
+	/** Publishes the factors of all lists that this node has not published yet. */
 	async #publish(): Promise<void> {
-		const { key, unwritten } = this.#options;
-		const [store, latest] = [this.#store, this.#latest];
-		if (store === null || unwritten() === null || store.publishedBy(key) === latest) return;
-		using turn = store.lockPublishing();
-		if (turn === null) return;
-		await this.#publishFactors(store, store.publishedBy(key));
-		if (!this.#isStopped) store.notePublished(key, latest);
-	}
-
-	/** Checks every factor by division, since this node signs it. */
-	async #publishFactors(store: KnownStore, after: number): Promise<void> {
-		const { isSettled, feed, unwritten } = this.#options;
-		for (let above = 0; !this.#isStopped;) {
-			const factors = store.factors(after, above, FACTORS_AT_ONCE);
+		const { key, isResolved, feed, unpublishedRecords } = this.#options;
+		const store = this.#store;
+		const newestList = this.#lastListId;
+		if (store === null || unpublishedRecords() === null || store.publishedBy(key) === newestList) return;
+		// Nodes that share the lists take turns. The later ones have received the first one's factors by then, and skip them as resolved.
+		using lock = store.lockPublishing();
+		if (lock === null) return;
+		const lastPublishedList = store.publishedBy(key);
+		let above = 0;
+		while (!this.#isStopped) {
+			const factors = store.factors(lastPublishedList, above, FACTORS_PER_STEP);
 			const last = factors.at(-1);
-			if (last === undefined) return;
+			if (last === undefined) return store.notePublished(key, newestList);
 			above = last.exponent;
-			const news = factors.filter(({ exponent, factor }) => !isSettled(exponent) && dividesMersenne(exponent, factor));
-			if (news.length > 0) feed({ type: "factors-listed", factors: news });
+			// Each factor is checked by division, since this node will sign it.
+			const newFactors = factors.filter(({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor));
+			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
 			do await sleep(PAUSE_MS);
-			while (!this.#isStopped && (unwritten() ?? 0) > 0);
+			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);
 		}
 	}
 }

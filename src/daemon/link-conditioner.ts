@@ -1,12 +1,13 @@
-// Network conditions for a cluster: delays, holds or drops this node's messages as the cluster's page requests. Otherwise it passes them on at once.
-// Messages of a link keep their order. During a pause the timer of the node's routines is suspended, so it evicts no peer for silence that the pause caused.
+// Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all messages, pause them and step through them, or cut the
+// link between two nodes. All outgoing messages of the node pass through here, and keep their order; normally they are sent at once.
+// A pause also suspends the node's timer, so that it does not evict peers for a silence that the pause has caused.
 import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
 import type { SystemClock } from "./system-clock.ts";
 
-/** Copies of messages that may be held: minutes of gossip in a busy network, each message to 16 peers. Beyond that the oldest are sent. */
-const HELD_MAX = 160_000;
+/** Enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond this the oldest are sent, even during a pause. */
+const MAX_HELD = 160_000;
 
 export interface LinkConditions {
 	readonly delayMs: number;
@@ -15,11 +16,12 @@ export interface LinkConditions {
 	readonly cut: readonly number[];
 }
 
+/** A command from the cluster. */
 export type ConditionerMessage =
 	| { readonly type: "conditions"; readonly conditions: LinkConditions }
-	/** Releases messages that were held before that time (ms since 1970). The answers to them wait for the next step. */
+	/** One step of a pause: releases the messages that were sent before this time (ms since 1970). The answers to them wait for the next step. */
 	| { readonly type: "step"; readonly before: number }
-	/** No message is held anywhere: the node runs the routines that are due by now. */
+	/** Sent instead of a step if no node holds a message: the node runs its timers that are due, such as the next PING. */
 	| { readonly type: "turn" };
 
 /** Reports to the cluster how many messages a pause holds. */
@@ -28,19 +30,20 @@ export interface HeldReport {
 	readonly count: number;
 }
 
-interface LinkConditionerDependencies<Sent> {
+/** `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for the raw lines of users' own programs. */
+interface Dependencies<Sent> {
 	readonly send: (to: readonly Recipient[], message: Sent) => void;
 	readonly hangUp: (link: number, reason: string) => void;
 	/** Milliseconds since 1970, the same for all processes of the machine. */
 	readonly now: () => number;
-	/** hold() suspends the timer of the node's routines. after() still works. */
+	/** hold() suspends the node's timer, but does not affect after(). */
 	readonly clock: Pick<SystemClock, "after" | "hold">;
-	/** Runs the routines that are due, although the clock is held. */
+	/** Fires the node's timer, even while it is suspended. */
 	readonly wake: () => void;
 }
 
 /** The shortest interval between two reports to the cluster. */
-const REPORT_EVERY_MS = 50;
+const REPORT_DELAY_MS = 50;
 
 /** One copy of a message, to one peer. */
 interface Held<Sent> {
@@ -49,36 +52,36 @@ interface Held<Sent> {
 	readonly message: Sent;
 }
 
-/** Sent: the type of the messages. */
 export class LinkConditioner<Sent = AnyMessage> {
-	readonly #dependencies: LinkConditionerDependencies<Sent>;
+	readonly #dependencies: Dependencies<Sent>;
 	#conditions: LinkConditions = { delayMs: 0, isPaused: false, cut: [] };
 	/** Oldest first. */
 	#held: Held<Sent>[] = [];
-	#isArmed = false;
-	#isReporting = false;
+	#isReleaseScheduled = false;
+	#isReportScheduled = false;
+	/** Called during a pause with the number of held messages. */
 	onHeld: (count: number) => void = () => {};
 
-	constructor(dependencies: LinkConditionerDependencies<Sent>) {
+	constructor(dependencies: Dependencies<Sent>) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Carries out an order of the cluster. */
+	/** Handles a command from the cluster. */
 	take(message: ConditionerMessage): void {
 		if (message.type === "turn") return this.#conditions.isPaused ? this.#dependencies.wake() : undefined;
-		if (message.type === "step") return this.#releaseIf(({ sentAt }) => sentAt < message.before);
+		if (message.type === "step") return this.#releaseWhile(({ sentAt }) => sentAt < message.before);
 		const wasPaused = this.#conditions.isPaused;
 		this.#conditions = message.conditions;
 		const { delayMs, isPaused } = message.conditions;
-		if (delayMs === 0 && !isPaused) this.release();
+		if (delayMs === 0 && !isPaused) this.releaseAll();
 		if (wasPaused !== isPaused) this.#dependencies.clock.hold(isPaused);
-		this.#arm();
-		this.#report();
+		this.#scheduleRelease();
+		this.#scheduleReport();
 	}
 
 	/** Sends all messages that are held. */
-	release(): void {
-		this.#releaseIf(() => true);
+	releaseAll(): void {
+		this.#releaseWhile(() => true);
 	}
 
 	/** False for a message from a node that is cut off from this one. */
@@ -89,53 +92,52 @@ export class LinkConditioner<Sent = AnyMessage> {
 
 	send(to: readonly Recipient[], message: Sent): void {
 		const { delayMs, isPaused, cut } = this.#conditions;
-		const reached = cut.length === 0 ? to : to.filter(({ peer }) => !cut.includes(peer));
-		if (reached.length === 0) return;
-		if (delayMs === 0 && !isPaused) return this.#dependencies.send(reached, message);
+		const recipients = cut.length === 0 ? to : to.filter(({ peer }) => !cut.includes(peer));
+		if (recipients.length === 0) return;
+		if (delayMs === 0 && !isPaused) return this.#dependencies.send(recipients, message);
 		const sentAt = this.#dependencies.now();
-		for (const one of reached) this.#held.push({ sentAt, to: one, message });
-		for (const oldest of this.#held.splice(0, Math.max(0, this.#held.length - HELD_MAX))) this.#pass(oldest);
-		this.#arm();
-		this.#report();
+		for (const recipient of recipients) this.#held.push({ sentAt, to: recipient, message });
+		for (const oldest of this.#held.splice(0, Math.max(0, this.#held.length - MAX_HELD))) this.#sendHeld(oldest);
+		this.#scheduleRelease();
+		this.#scheduleReport();
 	}
 
-	/** First sends the messages that are held for this link. */
+	/** Closes a link, after sending the messages that are held for it. */
 	hangUp(link: number, reason: string): void {
-		for (const held of this.#held) if (held.to.link === link) this.#pass(held);
+		for (const held of this.#held) if (held.to.link === link) this.#sendHeld(held);
 		this.#held = this.#held.filter(({ to }) => to.link !== link);
 		this.#dependencies.hangUp(link, reason);
 	}
 
-	#releaseIf(isDue: (held: Held<Sent>) => boolean): void {
+	#releaseWhile(isDue: (held: Held<Sent>) => boolean): void {
 		const count = this.#held.findIndex((held) => !isDue(held));
-		for (const held of this.#held.splice(0, count < 0 ? this.#held.length : count)) this.#pass(held);
-		this.#report();
+		for (const held of this.#held.splice(0, count < 0 ? this.#held.length : count)) this.#sendHeld(held);
+		this.#scheduleReport();
 	}
 
-	#pass({ to, message }: Held<Sent>): void {
+	#sendHeld({ to, message }: Held<Sent>): void {
 		this.#dependencies.send([to], message);
 	}
 
-	/** During a pause, tells the cluster how many messages are held. */
-	#report(): void {
-		if (this.#isReporting || !this.#conditions.isPaused) return;
-		this.#isReporting = true;
-		this.#dependencies.clock.after(REPORT_EVERY_MS, () => {
-			this.#isReporting = false;
+	#scheduleReport(): void {
+		if (this.#isReportScheduled || !this.#conditions.isPaused) return;
+		this.#isReportScheduled = true;
+		this.#dependencies.clock.after(REPORT_DELAY_MS, () => {
+			this.#isReportScheduled = false;
 			this.onHeld(this.#held.length);
 		});
 	}
 
 	/** Sets a timer for the message that has to be sent next. */
-	#arm(): void {
+	#scheduleRelease(): void {
 		const [first] = this.#held;
-		if (first === undefined || this.#isArmed || this.#conditions.isPaused) return;
-		this.#isArmed = true;
+		if (first === undefined || this.#isReleaseScheduled || this.#conditions.isPaused) return;
+		this.#isReleaseScheduled = true;
 		this.#dependencies.clock.after(Math.max(0, first.sentAt + this.#conditions.delayMs - this.#dependencies.now()), () => {
-			this.#isArmed = false;
+			this.#isReleaseScheduled = false;
 			const dueBefore = this.#dependencies.now() - this.#conditions.delayMs;
-			if (!this.#conditions.isPaused) this.#releaseIf(({ sentAt }) => sentAt <= dueBefore);
-			this.#arm();
+			if (!this.#conditions.isPaused) this.#releaseWhile(({ sentAt }) => sentAt <= dueBefore);
+			this.#scheduleRelease();
 		});
 	}
 }

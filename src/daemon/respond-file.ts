@@ -1,5 +1,6 @@
-// Loads the function of --respond, in TypeScript, JavaScript or Python, and again whenever its file is saved. An error of the function is logged once,
-// with file and line, and the message stays unanswered.
+// With --respond FILE, users replace the rules by which the node answers messages with a function of their own, in TypeScript, JavaScript or Python.
+// This file loadCount that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
+// the problem is logged once, with file and line, and the message stays unanswered.
 import { readFileSync, statSync, unwatchFile, watchFile } from "node:fs";
 import { basename, extname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,45 +9,48 @@ import { createContext, runInContext } from "node:vm";
 import type { Action, Respond } from "../protocol/respond.ts";
 import { actionsOf, explained, shown } from "../protocol/valid-actions.ts";
 import { Python } from "../python/python-respond.ts";
+import type { EventRecorder } from "./reports/event-recorder.ts";
 
 /** at: FILE:LINE, as far as it is known. */
-type RespondFault = Readonly<Record<"reason" | "at", string>>;
+type RespondProblem = Readonly<Record<"reason" | "at", string>>;
 
 /** The file has no usable function. The message is one line for the user. */
 export class RespondFileError extends Error {
 	override readonly name = "RespondFileError";
-	readonly fault: RespondFault;
+	readonly problem: RespondProblem;
 
-	constructor(fault: RespondFault, options?: ErrorOptions) {
-		super(`--respond: ${fault.at}: ${fault.reason}`, options);
-		this.fault = fault;
+	constructor(problem: RespondProblem, options?: ErrorOptions) {
+		super(`--respond: ${problem.at}: ${problem.reason}`, options);
+		this.problem = problem;
 	}
 }
 
-/** More different faults than this are not logged. */
-const MOST_FAULTS = 64;
+const MAX_LOGGED_PROBLEMS = 64;
 /** While the function runs, the node does nothing else and does not even react to Ctrl-C. After this time its peers have evicted it anyway. */
-const ANSWER_MS = 10_000;
+const RESPOND_TIMEOUT_MS = 10_000;
 /** Polling also notices editors that replace a file instead of writing to it. */
-const LOOK_EVERY_MS = 500;
+const WATCH_INTERVAL_MS = 500;
 
-let loads = 0;
+let loadCount = 0;
 let python: Promise<Python> | undefined;
 
 /** The function that the file exports as its default or as "respond"; in Python, the function respond. Throws RespondFileError. */
 export async function readRespond(file: string): Promise<Respond> {
 	const path = resolve(file);
-	// Otherwise Node would name this program's own file as the one that is wrong.
+	// Checked here because the error of import() would name one of our own files, which confuses users.
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
 		throw new RespondFileError({ at: file, reason: "there is no such file" });
 	try {
-		if (extname(path) === ".py") return (await (python ??= loadPython())).load(readFileSync(path, "utf8"), basename(path));
-		// A module is loaded once for each address.
-		const loaded: Readonly<Record<string, unknown>> = await import(`${pathToFileURL(path).href}?load=${++loads}`);
+		if (extname(path) === ".py") {
+			python ??= loadPython();
+			return (await python).load(readFileSync(path, "utf8"), basename(path));
+		}
+		// Node caches modules by their URL, so each load needs a new one.
+		const loaded: Readonly<Record<string, unknown>> = await import(`${pathToFileURL(path).href}?load=${++loadCount}`);
 		const respond = loaded["default"] ?? loaded["respond"];
 		if (typeof respond === "function") return respond as Respond;
 	} catch (error) {
-		throw new RespondFileError(faultOf(error, file), { cause: error });
+		throw new RespondFileError(describeError(error, file), { cause: error });
 	}
 	throw new RespondFileError({ at: file, reason: 'it exports no function: write "export default function respond(state, message)"' });
 }
@@ -58,53 +62,53 @@ async function loadPython(): Promise<Python> {
 			"Python needs the optional package @micropython/micropython-webassembly-pyscript: install it with npm install --include=optional",
 		);
 	});
-	// stdout belongs to the log.
+	// Python's print() goes to stderr, because stdout carries the log.
 	return new Python(await loadMicroPython({ stdout: (line: string) => process.stderr.write(`${line}\n`) }));
 }
 
-interface RespondFileDependencies {
-	readonly onFault: (fault: RespondFault) => void;
-	readonly onReload: () => void;
-	readonly isStopping: () => boolean;
-}
-
-/** Answers by this function, and by the new one as soon as the file is saved. If that one cannot be loaded, the earlier one stays. */
-export function reloading(respond: Respond, file: string, { onFault, onReload, isStopping }: RespondFileDependencies): Respond {
-	let current = guarded(respond, file, onFault);
+/** Returns a function that always calls the latest version of the user's function. If a saved version cannot be loaded, the previous one stays in use. */
+export function withReloading(respond: Respond, file: string, recorder: EventRecorder, isStopping: () => boolean): Respond {
+	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
+	let current = guarded(respond, file, onProblem);
 	const reload = async (): Promise<void> => {
 		try {
-			current = guarded(await readRespond(file), file, onFault);
-			onReload();
+			current = guarded(await readRespond(file), file, onProblem);
+			recorder.write("respond-reloaded", {});
 		} catch (error) {
 			if (!(error instanceof RespondFileError)) throw error;
-			onFault(error.fault);
+			onProblem(error.problem);
 		}
 	};
-	const look = ({ mtimeMs }: { readonly mtimeMs: number }): void => {
-		if (isStopping()) unwatchFile(file, look);
-		// 0: the file is gone, perhaps only until an editor has written the new one.
+	const onChange = ({ mtimeMs }: { readonly mtimeMs: number }): void => {
+		if (isStopping()) unwatchFile(file, onChange);
+		// A time of 0 means that the file is gone, perhaps only until an editor has written the new one.
 		else if (mtimeMs > 0) void reload();
 	};
-	watchFile(file, { interval: LOOK_EVERY_MS, persistent: false }, look);
+	watchFile(file, { interval: WATCH_INTERVAL_MS, persistent: false }, onChange);
 	return (state, message) => current(state, message);
 }
 
-/** Wraps the function: it never throws, always ends, and returns only valid actions. */
-export function guarded(respond: Respond, file: string, onFault: (fault: RespondFault) => void, timeout = ANSWER_MS): Respond {
-	const reported = new Set<string>();
-	// Node can interrupt a script that takes too long, but not a function.
+/** Wraps the user's function so that it never throws, always ends, and returns only valid actions. */
+export function guarded(
+	respond: Respond,
+	file: string,
+	onProblem: (problem: RespondProblem) => void,
+	timeout = RESPOND_TIMEOUT_MS,
+): Respond {
+	const logged = new Set<string>();
+	// Node can put a timeout on a script but not on a function call, so the function is called from a one-line script.
 	const context = createContext({});
 	return (state, message) => {
 		try {
 			context["answer"] = () => actionsOf(respond, state, message);
 			return runInContext("answer()", context, { timeout, displayErrors: false }) as readonly Action[];
 		} catch (error) {
-			const fault = faultOf(error, file);
-			// The same mistake names another message each time.
-			const text = `${fault.at} ${fault.reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
-			if (!reported.has(text) && reported.size < MOST_FAULTS) {
-				reported.add(text);
-				onFault(fault);
+			const problem = describeError(error, file);
+			// Numbers and quoted messages are removed, so that repetitions of the same mistake are recognized.
+			const text = `${problem.at} ${problem.reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
+			if (!logged.has(text) && logged.size < MAX_LOGGED_PROBLEMS) {
+				logged.add(text);
+				onProblem(problem);
 			}
 			return [];
 		}
@@ -112,13 +116,13 @@ export function guarded(respond: Respond, file: string, onFault: (fault: Respond
 }
 
 /** Finds the line of the user's file in the error's stack. */
-function faultOf(error: unknown, file: string): RespondFault {
+function describeError(error: unknown, file: string): RespondProblem {
 	if (!types.isNativeError(error)) return { reason: shown(error), at: file };
 	const path = resolve(file);
-	// Some loaders write the path in their own way.
+	// Depending on the loader, the stack has the file's URL, its path, or only its name.
 	const line = [pathToFileURL(path).href, path, basename(path)].flatMap((name) => {
-		const [, behind] = (error.stack ?? "").split(name);
-		return /^(?:\?load=\d+)?:(\d+)/.exec(behind ?? "")?.[1] ?? [];
+		const [, afterName = ""] = (error.stack ?? "").split(name);
+		return /^(?:\?load=\d+)?:(\d+)/.exec(afterName)?.[1] ?? [];
 	})[0];
 	return { reason: explained(error.message), at: line === undefined ? file : `${file}:${line}` };
 }

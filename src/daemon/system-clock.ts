@@ -1,12 +1,18 @@
-// Real time for the node's driver: a clock that never goes back, and one timer.
+// The real clock for the driver (node/driver.ts), which simulations replace with virtual time: a monotonic time, and the one timer that wakes the core.
 import type { Clock } from "../node/driver.ts";
 
-/** setTimeout takes no more than 2^31 - 1. After a longer wait the callback comes too early, which does no harm: the node then asks to be woken again. */
-const LONGEST_TIMER_MS = 86_400_000;
+/** setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core early does no harm: it just sets the timer again. */
+const MAX_TIMER_MS = 86_400_000;
+
+/** Converts a time of SystemClock.now() to Unix seconds. The two differ if the system's clock was set, or the machine suspended, since the start. */
+export function unixSeconds(milliseconds: number): number {
+	const driftSeconds = Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
+	return Math.round(milliseconds) / 1_000 + driftSeconds;
+}
 
 export class SystemClock implements Clock {
 	#timer: NodeJS.Timeout | undefined;
-	#rearming: NodeJS.Immediate | undefined;
+	#pendingRearm: NodeJS.Immediate | undefined;
 	#deadline: { readonly time: number; readonly wake: () => void } | undefined;
 	#isStopped = false;
 	#isHeld = false;
@@ -14,40 +20,41 @@ export class SystemClock implements Clock {
 	/** Milliseconds since 1970, counted from the start of the process by a monotonic clock. */
 	readonly now = (): number => performance.timeOrigin + performance.now();
 
-	/**
-	 * Replaces the time of any earlier call. Data that waits in sockets is read before the callback runs. Many calls in one turn of the event loop set one
-	 * timer.
-	 */
+	/** Replaces the previous timer. The driver calls this after every input, so the real timer is set only once per turn of the event loop. */
 	setTimer(time: number, wake: () => void): void {
-		if (this.#isStopped) return;
 		this.#deadline = { time, wake };
-		this.#rearming ??= setImmediate(() => this.#rearm());
+		this.#scheduleRearm();
 	}
 
-	after(forMs: number, call: () => void): void {
+	after(delayMs: number, call: () => void): void {
 		setTimeout(() => {
 			if (!this.#isStopped) call();
-		}, forMs).unref();
+		}, delayMs).unref();
 	}
 
-	/** While the clock is held, the timer does not go off; it does afterwards. */
+	/** Suspends or resumes the timer, for a paused cluster. A timer that became due meanwhile fires after resuming. */
 	hold(isHeld: boolean): void {
 		this.#isHeld = isHeld;
-		if (!isHeld && this.#deadline !== undefined && !this.#isStopped) this.#rearming ??= setImmediate(() => this.#rearm());
+		if (!isHeld) this.#scheduleRearm();
 	}
 
 	stop(): void {
 		this.#isStopped = true;
 		clearTimeout(this.#timer);
-		clearImmediate(this.#rearming);
+		clearImmediate(this.#pendingRearm);
 	}
 
-	/** Node runs timers before it reads sockets, and setImmediate() callbacks after that. */
+	#scheduleRearm(): void {
+		if (!this.#isStopped) this.#pendingRearm ??= setImmediate(() => this.#rearm());
+	}
+
 	#rearm(): void {
-		this.#rearming = undefined;
+		this.#pendingRearm = undefined;
+		if (this.#deadline === undefined) return;
+		const { time, wake } = this.#deadline;
+		const waitMs = Math.max(Math.min(time - this.now(), MAX_TIMER_MS), 0);
 		clearTimeout(this.#timer);
-		const { time, wake } = this.#deadline!;
-		const waitMs = Math.max(Math.min(time - this.now(), LONGEST_TIMER_MS), 0);
+		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that no peer looks silent whose message has already arrived.
 		this.#timer = setTimeout(() => setImmediate(() => !this.#isStopped && !this.#isHeld && wake()), waitMs);
 	}
 }

@@ -1,4 +1,5 @@
-// Verifies signatures for the core, in Node's thread pool. Each request is answered exactly once.
+// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches of results, and of leases (reservations of exponents).
+// Each request gets exactly one reply, as an input of the core with the same id.
 import type { Handlers } from "../node/driver.ts";
 import type { Input, SignatureOutput } from "../node/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";
@@ -6,35 +7,33 @@ import { leaseText } from "../search/payloads.ts";
 import type { VerifiedBatch } from "../search/shared/events.ts";
 import { hashText, verifyText } from "../storage/signatures.ts";
 
-/** Answers may block the event loop for this long before other events are handled. */
-const TURN_MS = 4;
+/** Many checks can end at once, and the core needs milliseconds for each batch. So replies are queued, and after this long we let other events run. */
+const MAX_TURN_MS = 4;
 
 export function createVerifier(feed: (input: Input) => void): Handlers<SignatureOutput> {
 	const answers: Input[] = [];
-	/** Many checks end at once, and the core takes milliseconds for a batch of results. So messages are handled in between. */
-	const answer = (input: Input): void => {
+	const enqueue = (input: Input): void => {
 		answers.push(input);
-		if (answers.length === 1) setImmediate(handleAnswers);
+		if (answers.length === 1) setImmediate(feedAnswers);
 	};
-	const handleAnswers = (): void => {
-		const until = performance.now() + TURN_MS;
-		let handled = 0;
-		while (handled < answers.length && (handled === 0 || performance.now() < until)) feed(answers[handled++]!);
-		answers.splice(0, handled);
-		if (answers.length > 0) setImmediate(handleAnswers);
+	const feedAnswers = (): void => {
+		const deadline = performance.now() + MAX_TURN_MS;
+		do feed(answers.shift()!);
+		while (answers.length > 0 && performance.now() < deadline);
+		if (answers.length > 0) setImmediate(feedAnswers);
 	};
 	return {
-		verify: ({ id, key, text, sig }) => void verifyText(key, text, sig).then((isValid) => answer({ type: "verified", id, isValid })),
+		verify: ({ id, key, text, sig }) => void verifyText(key, text, sig).then((isValid) => enqueue({ type: "verified", id, isValid })),
 		"verify-batches": ({ id, batches }) => {
 			const checks = batches.map(async (batch): Promise<VerifiedBatch> => {
 				const text = batchText(batch);
 				return (await verifyText(batch.key, text, batch.sig)) ? { hash: hashText(text), bytes: byteLength(text) } : null;
 			});
-			void Promise.all(checks).then((all) => answer({ type: "batches-verified", id, answers: all }));
+			void Promise.all(checks).then((all) => enqueue({ type: "batches-verified", id, answers: all }));
 		},
 		"verify-leases": ({ id, leases }) => {
 			const checks = leases.map((lease) => verifyText(lease.key, leaseText(lease), lease.sig));
-			void Promise.all(checks).then((all) => answer({ type: "leases-verified", id, answers: all }));
+			void Promise.all(checks).then((all) => enqueue({ type: "leases-verified", id, answers: all }));
 		},
 	};
 }

@@ -1,12 +1,12 @@
 // Creates the data folder and locks it, so that only one process uses it at a time. The lock is SQLite's lock on an empty database. The operating
-// system releases it when the process ends, even after a crash, so there are no stale locks. It also excludes a second opening in the same process.
+// system releases it when the process ends, even after a crash, so there are no stale locks. A second attempt in the same process fails too.
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { LedgerError } from "./ledger.ts";
-import { explainSqlite, isBusy, isFromSqlite, openSqlite } from "./sqlite.ts";
+import { explainSqlite, isBusy, isSqliteError, openSqlite } from "./sqlite.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
@@ -28,28 +28,24 @@ export interface FolderLock {
 /** Creates the folder if it is missing, and locks it until release() is called or the process ends. Throws LedgerError if another process holds the lock. */
 export function lockFolder(folder: string): FolderLock {
 	makeFolder(folder);
-	const holder = join(folder, "lock.pid");
+	const pidFile = join(folder, "lock.pid");
 	let database: DatabaseSync | undefined;
 	try {
 		database = openSqlite(join(folder, "lock.sqlite"));
 		// Nothing is ever written to this database, so it needs no journal file.
 		database.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
 		// For the error message of a second process. After a crash this file remains, but the lock does not.
-		writeFileSync(holder, `${process.pid} ${hostname()}\n`);
+		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		if (database?.isOpen) database.close();
-		if (isBusy(error)) throw new LedgerError("in-use", `the data folder ${folder} is in use by process ${holderOf(holder)}`);
-		const reason = isFromSqlite(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
+		if (isBusy(error)) throw new LedgerError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
+		const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
 		throw new LedgerError("unusable", `cannot lock the data folder: ${reason}`);
 	}
-	return hold(database, holder);
-}
-
-function hold(database: DatabaseSync, holder: string): FolderLock {
 	const release = (): void => {
 		process.off("exit", release);
 		if (!database.isOpen) return;
-		rmSync(holder, { force: true });
+		rmSync(pidFile, { force: true });
 		database.close();
 	};
 	// This reference also keeps the database from being garbage-collected, which would release the lock.
@@ -58,7 +54,7 @@ function hold(database: DatabaseSync, holder: string): FolderLock {
 }
 
 /** The process id, with the host name if the process runs in another container. */
-function holderOf(path: string): string {
+function describeHolder(path: string): string {
 	const text = attempt(() => readFileSync(path, "utf8"), "(unknown)");
 	const [pid = "(unknown)", host] = text.trim().split(" ");
 	return host === undefined || host === hostname() ? pid : `${pid} on ${host}`;

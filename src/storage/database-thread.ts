@@ -1,119 +1,108 @@
-// The thread that owns the database. It performs requests in the order in which they arrive, and writes all changes that are waiting in one
-// transaction (group commit), so that they share one fsync.
+// The worker thread that owns the SQLite database, and answers the daemon's requests in the order in which they arrive. All writes that are waiting go into
+// one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
 import { statSync } from "node:fs";
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
 import { databasePath, markDamaged, openDatabase } from "./database.ts";
 import { LedgerError, type LedgerErrorCode } from "./ledger.ts";
 import { toLedgerError } from "./sqlite.ts";
-import { Store, type WriteOrder } from "./store.ts";
+import { type RowChange, Store } from "./store.ts";
 
 export type Request =
-	| { readonly type: "keep"; readonly order: WriteOrder }
-	| { readonly type: "pages"; readonly wants: readonly Want[] }
-	| { readonly type: "records"; readonly after: number }
+	| { readonly type: "write"; readonly change: RowChange }
+	| { readonly type: "batches"; readonly wants: readonly Want[] }
+	| { readonly type: "records"; readonly afterId: number }
 	| { readonly type: "close" };
 
-/** The first one answers the opening, each later one the next request in order. */
+/** The first reply reports the opening of the database. After that there is one reply for each request. */
 export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
-	| { readonly type: "refused"; readonly code: LedgerErrorCode; readonly message: string };
+	| { readonly type: "error"; readonly code: LedgerErrorCode; readonly message: string };
 
-/** A write that need not be durable at once becomes durable after this time. */
-const DURABLE_AFTER_MS = 1_000;
+/** A write that was committed without an fsync gets one after this time. */
+const SYNC_DELAY_MS = 1_000;
 
 /** Opens the database, and answers the requests that arrive at the port. */
-export function open(folder: string, port: MessagePort): void {
-	const done = (value: unknown, transferred: ArrayBuffer[] = []): void =>
-		port.postMessage({ type: "done", value } satisfies Reply, transferred);
-	/** Throws errors that are bugs. */
-	const refuse = (error: unknown): void => {
-		const { code, message } = markIfDamaged(folder, error);
-		port.postMessage({ type: "refused", code, message } satisfies Reply);
-	};
+export function serveDatabase(folder: string, port: MessagePort): void {
 	try {
-		const { database, ...opened } = openDatabase(folder);
-		answerRequests(port, { folder, store: new Store(database), done, refuse });
-		done(opened);
+		const { database, restored, report } = openDatabase(folder);
+		answerRequests(folder, port, new Store(database));
+		port.postMessage(success({ restored, report }), []);
 	} catch (error) {
-		refuse(error);
+		port.postMessage(failure(folder, error), []);
 	}
 }
 
-interface Answers {
-	readonly folder: string;
-	readonly store: Store;
-	readonly done: (value: unknown, transferred?: ArrayBuffer[]) => void;
-	readonly refuse: (error: unknown) => void;
-}
-
-function answerRequests(port: MessagePort, { folder, store, done, refuse }: Answers): void {
+function answerRequests(folder: string, port: MessagePort, store: Store): void {
 	const path = databasePath(folder);
-	const inode = inodeOf(path);
-	let durabilityTimer: NodeJS.Timeout | undefined;
-	const makeDurable = (): void => {
-		clearTimeout(durabilityTimer);
-		durabilityTimer = undefined;
+	const currentInode = (): number | undefined => statSync(path, { throwIfNoEntry: false })?.ino;
+	const openedInode = currentInode();
+	let syncTimer: NodeJS.Timeout | undefined;
+
+	const sync = (): void => {
+		clearTimeout(syncTimer);
+		syncTimer = undefined;
 		try {
-			if (store.isVolatile) store.makeDurable();
+			if (store.needsSync) store.sync();
 		} catch (error) {
-			// Nothing is lost yet. If the disk is still full, the next write fails, too, and its caller reports that.
-			markIfDamaged(folder, error);
-			durabilityTimer = setTimeout(makeDurable, DURABLE_AFTER_MS);
+			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write fails too, and its caller reports that.
+			failure(folder, error);
+			syncTimer = setTimeout(sync, SYNC_DELAY_MS);
 		}
 	};
-	const write = (orders: readonly WriteOrder[]): void => {
-		if (orders.length === 0) return;
+	const write = (changes: readonly RowChange[]): void => {
+		if (changes.length === 0) return;
+		let reply = success(null);
 		try {
-			// Writing to a deleted file would succeed, but nobody could open it again.
-			if (inodeOf(path) !== inode) throw new LedgerError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
-			store.write(orders);
-			for (const _ of orders) done(null);
+			// Writing to a deleted file would succeed, but the data could never be read again.
+			if (currentInode() !== openedInode)
+				throw new LedgerError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
+			store.write(changes);
 		} catch (error) {
-			// If one change leaves a gap, only that one is refused.
-			if (error instanceof LedgerError && error.code === "gap" && orders.length > 1) for (const order of orders) write([order]);
-			else for (const _ of orders) refuse(error);
+			reply = failure(folder, error);
 		}
-		durabilityTimer ??= store.isVolatile ? setTimeout(makeDurable, DURABLE_AFTER_MS) : undefined;
+		// A change that would leave a gap in a journal must not make the others fail, so they are repeated one by one.
+		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) return changes.forEach((change) => write([change]));
+		for (const _ of changes) port.postMessage(reply, []);
+		if (store.needsSync) syncTimer ??= setTimeout(sync, SYNC_DELAY_MS);
 	};
-	const answer = (request: Exclude<Request, { readonly type: "keep" }>): void => {
+	const answer = (request: Exclude<Request, { readonly type: "write" }>): void => {
 		try {
-			if (request.type === "pages") done(store.batches(request.wants));
-			else if (request.type === "records") {
-				const part = store.records(request.after);
-				done(part, [part.chunk.rows.buffer as ArrayBuffer]);
-			} else {
-				// If this write cannot be made durable, the operating system still writes it later.
-				makeDurable();
-				clearTimeout(durabilityTimer);
-				store.close();
-				done(null);
+			if (request.type === "batches") return port.postMessage(success(store.batches(request.wants)), []);
+			if (request.type === "records") {
+				const chunk = store.records(request.afterId);
+				return port.postMessage(success(chunk), [chunk.records.rows.buffer as ArrayBuffer]);
 			}
+			// The request is "close". If this last sync fails, the operating system still writes the data later.
+			sync();
+			clearTimeout(syncTimer);
+			store.close();
+			port.postMessage(success(null), []);
 		} catch (error) {
-			refuse(error);
+			port.postMessage(failure(folder, error), []);
 		}
 	};
+	// Takes all requests that are waiting at the port, so that consecutive writes can be combined.
 	port.on("message", (first: Request) => {
-		const orders: WriteOrder[] = [];
-		for (let next: Request | undefined = first; next !== undefined; next = receiveMessageOnPort(port)?.message)
-			if (next.type === "keep") orders.push(next.order);
+		const changes: RowChange[] = [];
+		for (let request: Request | undefined = first; request !== undefined; request = receiveMessageOnPort(port)?.message) {
+			if (request.type === "write") changes.push(request.change);
 			else {
-				write(orders.splice(0));
-				answer(next);
+				write(changes.splice(0));
+				answer(request);
 			}
-		write(orders);
+		}
+		write(changes);
 	});
 }
 
-/** If the error shows that the database is damaged, the next start will move it aside. Throws errors that are bugs. */
-function markIfDamaged(folder: string, error: unknown): LedgerError {
-	const refusal = toLedgerError(error, databasePath(folder));
-	if (refusal.code === "damaged") markDamaged(folder, refusal.message);
-	return refusal;
+const success = (value: unknown): Reply => ({ type: "done", value });
+
+/** Returns the reply for an error, and marks the database as damaged if the error shows that. Rethrows bugs. */
+function failure(folder: string, error: unknown): Reply {
+	const { code, message } = toLedgerError(error, databasePath(folder));
+	if (code === "damaged") markDamaged(folder, message);
+	return { type: "error", code, message };
 }
 
-function inodeOf(path: string): number {
-	return statSync(path, { throwIfNoEntry: false })?.ino ?? 0;
-}
-
-if (parentPort !== null) open(workerData as string, parentPort);
+if (parentPort !== null) serveDatabase(workerData as string, parentPort);

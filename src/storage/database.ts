@@ -1,31 +1,32 @@
-// Opens the database file of the ledger for the daemon, which writes to it, after checking it. A damaged database is moved aside, never deleted, and
-// everything intact is copied into a new one (salvage.ts). The database of a later version of the program is not touched.
+// Opens the file of the node's database, ledger.sqlite, and checks it for damage first. A damaged file is renamed, never deleted, and its intact content is
+// copied into a new one (salvage.ts). A file that a later version of this program has written is left untouched.
+// If content was lost, the new database records that in the note "lost-ledger". The node then asks its peers for the end of its own journal (its signed log
+// of results) before it appends to it: signing a second batch with the same number would make its key untrusted for good.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
+import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { hasIdentity, readPublicKey } from "./identity.ts";
-import { LedgerError, type Remembered } from "./ledger.ts";
+import { LedgerError, type StoredState } from "./ledger.ts";
+import { salvage } from "./salvage.ts";
+import { hasExpectedTables, isEmpty, migrate, NOTES, readSmallTables, type Row, SCHEMA_VERSION, versionOf } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { openSqlite, query, rowByRow, toLedgerError } from "./sqlite.ts";
-import { salvage } from "./salvage.ts";
-import { hasOwnTables, LOST_LEDGER, migrate, type Row, SCHEMA_VERSION, valuesIn, versionOf } from "./schema.ts";
 import { isBatchOf, Store } from "./store.ts";
-import { renameSync, rmSync } from "../platform/retrying-files.ts";
-
-/** The name of a database that was moved aside ends with this and the time. */
-const ASIDE = ".damaged-";
 
 /** How long to wait for another writer, which can only be a user with SQLite's own tools. */
-const BUSY_MS = 5_000;
-/** Larger files are not checked at the start, as that reads the whole file at about 1 GB a second. Their batches are checked when they are read. */
-const CHECKED_BYTES = 256 * 1_048_576;
+const BUSY_TIMEOUT_MS = 5_000;
+/** The integrity check reads the whole file, at about 1 GB a second. Larger files skip it; their batches are still checked when they are read. */
+const MAX_CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */
-const LOG_BYTES = 16 * 1_048_576;
+const MAX_WAL_BYTES = 16 * 1_048_576;
+/** The three files that make up a database. */
+const FILE_SUFFIXES = ["-wal", "-shm", ""];
 
 interface OpenedDatabase {
 	readonly database: DatabaseSync;
-	readonly remembered: Remembered;
+	readonly restored: StoredState;
 	/** One line for the log, if a damaged database was moved aside. */
 	readonly report?: string;
 }
@@ -37,38 +38,35 @@ export function databasePath(folder: string): string {
 /** The caller must hold the folder's lock. Throws LedgerError or SQLite's errors. */
 export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
-	// An earlier start was killed between the two renames of replaceDamaged().
-	if (!existsSync(path) && existsSync(freshOf(path))) renameSync(freshOf(path), path);
+	// An earlier start was killed in the middle of the renames in replaceDamaged().
+	if (!existsSync(path) && existsSync(`${path}.new`)) renameSync(`${path}.new`, path);
 	try {
-		expectGood(path);
+		if (existsSync(path)) assertHealthy(path);
 		return openForWriting(path);
 	} catch (error) {
-		const refusal = toLedgerError(error, path);
-		if (refusal.code !== "damaged") throw refusal;
-		const { aside, batches } = replaceDamaged(path);
-		const kept = batches === 0 ? "" : ` with the ${batches} pages that could be read`;
-		return { ...openForWriting(path), report: `${refusal.message}; it was moved to ${aside}, and a new one begun${kept}` };
+		const problem = toLedgerError(error, path);
+		if (problem.code !== "damaged") throw problem;
+		const { movedTo, batchCount } = replaceDamaged(path);
+		const salvaged = batchCount === 0 ? "" : ` with the ${batchCount} batches that could be read`;
+		return { ...openForWriting(path), report: `${problem.message}; it was moved to ${movedTo}, and a new one was created${salvaged}` };
 	}
 }
 
-/** Makes the next opening move the database aside, even if the check at the start finds no damage. */
-export function markDamaged(folder: string, why: string): void {
-	// If this fails, the next reading of the damaged place reports it again.
-	attempt(() => writeFileSync(markOf(databasePath(folder)), `${why}\n`), undefined);
+/** For damage that is found while the node runs: writes a marker file, so that the next start replaces the database even if its checks find nothing. */
+export function markDamaged(folder: string, reason: string): void {
+	// If this fails, the damage is reported again the next time it is read.
+	attempt(() => writeFileSync(`${databasePath(folder)}.is-damaged`, `${reason}\n`), undefined);
 }
 
-/** Throws LedgerError if a later version made the database, or if it lacks tables or columns of the ledger. */
+/** Throws LedgerError if a later version has written the database, or if it lacks any of our tables or columns. */
 export function openForReading(path: string): DatabaseSync {
 	let database: DatabaseSync | undefined;
 	try {
-		database = openSqlite(path, { readOnly: true, timeout: BUSY_MS });
+		database = openSqlite(path, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
 		const version = versionOf(database);
-		if (version > SCHEMA_VERSION)
-			throw new LedgerError(
-				"newer",
-				`${path} was made by a later version of this program (${version}, here ${SCHEMA_VERSION}): start that version`,
-			);
-		if (!hasOwnTables(database)) throw new LedgerError("damaged", `${path} is damaged: its tables are not those of a ledger`);
+		const tooNew = `${path} was made by a later version of this program (${version}, here ${SCHEMA_VERSION}): start that version`;
+		if (version > SCHEMA_VERSION) throw new LedgerError("newer", tooNew);
+		if (!hasExpectedTables(database)) throw new LedgerError("damaged", `${path} is damaged: its tables are not those of this program`);
 		return database;
 	} catch (error) {
 		database?.close();
@@ -76,95 +74,73 @@ export function openForReading(path: string): DatabaseSync {
 	}
 }
 
-/** Throws LedgerError if the database is damaged or newer. Opens it read-only, so that it stays as it is. */
-function expectGood(path: string): void {
-	const size = statSync(path, { throwIfNoEntry: false })?.size;
-	if (size === undefined) return;
-	if (existsSync(markOf(path))) throw new LedgerError("damaged", readFileSync(markOf(path), "utf8").trim());
+/** Throws LedgerError if the database is damaged or too new. Opens it read-only, so that it stays as it is. */
+function assertHealthy(path: string): void {
+	if (existsSync(`${path}.is-damaged`)) throw new LedgerError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
 	using database = openForReading(path);
-	const isEmpty = query(database, "SELECT 1 FROM sqlite_schema").length === 0;
-	// The file lost its content in a power cut, or was never written. SQLite would silently begin a new database in it.
-	if (isEmpty) throw new LedgerError("damaged", `${path} is damaged: it is empty`);
-	if (size > CHECKED_BYTES) return;
-	const [[verdict]] = query<[string]>(database, "PRAGMA integrity_check(1)") as [[string]];
+	// The file lost its content in a power cut, or was never written. SQLite would silently start a new database in it.
+	if (isEmpty(database)) throw new LedgerError("damaged", `${path} is damaged: it is empty`);
+	if (statSync(path).size > MAX_CHECKED_BYTES) return;
+	const [verdict] = query<[string]>(database, "PRAGMA integrity_check(1)")[0]!;
 	if (verdict !== "ok") throw new LedgerError("damaged", `${path} is damaged: ${verdict.replaceAll("\n", " ")}`);
 }
 
+/** Creates the database if it is missing. */
 function openForWriting(path: string): OpenedDatabase {
 	const folder = dirname(path);
 	const key = hasIdentity(folder) ? readPublicKey(folder) : "";
-	// A node with a key but without a ledger had one before: it was deleted, or has just been moved aside.
-	const lossNote = key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${LOST_LEDGER}', '${key}');`;
-	const database = openSqlite(path, { timeout: BUSY_MS });
+	const recordLoss = key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
+	const database = openSqlite(path, { timeout: BUSY_TIMEOUT_MS });
 	try {
-		database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${LOG_BYTES}`);
-		migrate(database, lossNote);
-		const own = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key);
-		if (own.length === 0 && hasDamagedOne(path)) database.exec(lossNote);
-		return { database, remembered: recall(database) };
+		database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`);
+		// If the database is new but the node already has a key, it had a database before, which was deleted or damaged.
+		migrate(database, recordLoss);
+		// Releases up to 0.1.0 did not record such a loss, but the file that they moved aside still shows it.
+		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
+		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) database.exec(recordLoss);
+		return { database, restored: readState(database) };
 	} catch (error) {
 		database.close();
 		throw error;
 	}
 }
 
-/** Completes the new database before it replaces the damaged one. Throws LedgerError if the disk has no room for it. */
-function replaceDamaged(path: string): { readonly aside: string; readonly batches: number } {
-	const fresh = freshOf(path);
-	for (const suffix of ["-wal", "-shm", ""]) rmSync(fresh + suffix, { force: true });
+/** Builds the new database completely before it replaces the damaged one. Throws LedgerError if the disk has no room for it. */
+function replaceDamaged(path: string): { readonly movedTo: string; readonly batchCount: number } {
+	const newPath = `${path}.new`;
+	for (const suffix of FILE_SUFFIXES) rmSync(newPath + suffix, { force: true });
 	try {
-		using database = openForWriting(fresh).database;
+		using database = openForWriting(newPath).database;
 		const store = new Store(database);
-		const { batches, isWhole } = salvage(path, (part) => store.write([part]));
-		// Nothing was lost that peers might have. An empty text means that they need not be asked.
-		if (isWhole) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${LOST_LEDGER}', '')`);
-		store.makeDurable();
+		const { batchCount, isComplete } = salvage(path, store);
+		// Nothing was lost after all, so the peers need not be asked.
+		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
+		store.sync();
 		store.close();
-		const aside = moveAside(path);
-		renameSync(fresh, path);
-		return { aside, batches };
+		const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "")}`;
+		for (const suffix of FILE_SUFFIXES) if (existsSync(path + suffix)) renameSync(path + suffix, movedTo + suffix);
+		if (existsSync(`${path}.is-damaged`)) renameSync(`${path}.is-damaged`, `${movedTo}.why`);
+		renameSync(newPath, path);
+		return { movedTo, batchCount };
 	} catch (error) {
-		throw toLedgerError(error, fresh);
+		throw toLedgerError(error, newPath);
 	}
-}
-
-function freshOf(path: string): string {
-	return `${path}.new`;
-}
-
-/** Returns the new path. The write-ahead log is renamed in the same way, so that SQLite finds it. */
-function moveAside(path: string): string {
-	const aside = `${path}${ASIDE}${new Date().toISOString().replaceAll(":", "")}`;
-	for (const suffix of ["-wal", "-shm", ""]) if (existsSync(path + suffix)) renameSync(path + suffix, aside + suffix);
-	if (existsSync(markOf(path))) renameSync(markOf(path), `${aside}.why`);
-	return aside;
-}
-
-/** Releases up to 0.1.0 did not record the loss, but the database that they moved aside still shows it. */
-function hasDamagedOne(path: string): boolean {
-	return readdirSync(dirname(path)).some((name) => name.startsWith(`${basename(path)}${ASIDE}`));
-}
-
-function markOf(path: string): string {
-	return `${path}.is-damaged`;
 }
 
 /**
- * Reads everything but the batches. Throws LedgerError if a value is damaged, since the next write would replace it, or if the last batch of a journal is: the
- * next batch will contain its hash, so a wrong one would make the journal invalid forever.
+ * Throws LedgerError if a value is damaged, because the next write would overwrite it. Also checks the last batch of each journal: the next batch will
+ * contain its hash, and a wrong hash would make the journal invalid for good.
  */
-function recall(database: DatabaseSync): Remembered {
-	// In the order of their ids: records refer to journals by their index in this list.
-	const heads = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j
+function readState(database: DatabaseSync): StoredState {
+	// Ordered by id, because Store.records() refers to a journal by its index in this order.
+	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j
 		LEFT JOIN pages p ON p.journal = j.id AND p.seq = j.seq WHERE j.seq > 0 ORDER BY j.id`;
-	const journals: Remembered["journals"][number][] = [];
-	for (const [key, seq, hash, bytes, text] of rowByRow<[string, number, string, number, string | null]>(database, heads)) {
-		if (text === null || hashText(text) !== hash || !isBatchOf(text, key, seq))
-			throw new LedgerError("damaged", `the ledger is damaged: the end of ${key} is lost`);
-		journals.push({ key, seq, hash, bytes });
-	}
-	const refuse = (table: string): never => {
-		throw new LedgerError("damaged", `the ledger is damaged: the table ${table} has an entry that is not JSON`);
+	const journals = Array.from(rowByRow<[string, number, string, number, string | null]>(database, sql), ([key, seq, hash, bytes, text]) => {
+		if (text !== null && hashText(text) === hash && isBatchOf(text, key, seq)) return { key, seq, hash, bytes };
+		throw new LedgerError("damaged", `the database is damaged: the last batch of ${key} is lost`);
+	});
+	const throwDamaged = (table: string): never => {
+		throw new LedgerError("damaged", `the database is damaged: the table ${table} has an entry that is not JSON`);
 	};
-	return { ...valuesIn((table) => query<Row>(database, `SELECT * FROM ${table} ORDER BY 1`), refuse), journals };
+	return { ...readSmallTables((table) => query<Row>(database, `SELECT * FROM ${table} ORDER BY 1`), throwDamaged), journals };
 }

@@ -1,6 +1,6 @@
-// The node's Ed25519 key pair, which is generated at the first start and stored in the data folder. A key file that cannot be read is an error and is
-// never replaced. Only a key that other nodes no longer trust is moved aside for a new one.
-import { createPrivateKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+// The node's Ed25519 key pair, with which it signs its messages and results. It is generated at the first start and stored in the data folder.
+// A key file that cannot be read is an error, and is never replaced. Only a retired key (see Retired) is moved aside for a new one.
+import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
 import { chmodSync, lstatSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -11,20 +11,20 @@ import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync } from "../platform/retrying-files.ts";
 
 /** Only the owner may read it, as with ssh's private keys. */
-const OWN_MODE = 0o600;
-const OTHERS_MASK = 0o077;
+const KEY_FILE_MODE = 0o600;
+const GROUP_AND_OTHERS_BITS = 0o077;
 
 export interface Identity {
 	/** 43 characters of base64url. */
 	readonly publicKey: string;
-	/** Ed25519, 86 characters of base64url. */
+	/** Returns the signature: 86 characters of base64url. */
 	sign(text: string): string;
-	/** The 32 bytes of the private key, by which connections over the internet prove it (net/swarm). */
+	/** The 32 bytes of the private key, which the DHT library needs to authenticate our connections (net/swarm). */
 	seed(): Buffer;
 }
 
 interface IdentityOptions {
-	/** Created if it is missing. Hold its lock, or two first starts at the same time generate two keys. */
+	/** Created if it is missing. The caller should hold its lock, or two simultaneous first starts could generate two keys. */
 	readonly folder: string;
 	/** Why this key must be replaced; null if it can be used. */
 	readonly whyRetired?: (publicKey: string) => Retired | null;
@@ -32,12 +32,15 @@ interface IdentityOptions {
 	readonly onReport: (line: string) => void;
 }
 
-/** forked: it signed two different batches with the same number. given-up: the ledger was lost, and no peer knows where the key's journal ends. */
+/**
+ * Why a key can no longer be used. "forked": it has signed two different versions of its journal, the log of its results. "given-up": the database was lost,
+ * and no peer could tell the node where that journal ends, so the next result might fork it.
+ */
 export type Retired = "forked" | "given-up";
 
-const WHY_RETIRED: Readonly<Record<Retired, (publicKey: string) => string>> = {
-	forked: (key) => `two nodes wrote under this node's key ${key}, as after a copy of a data folder, and nobody believes it any more`,
-	"given-up": (key) => `the ledger of this node's key ${key} was lost, and no peer came that could tell what the node had written under it`,
+const RETIREMENT_MESSAGES: Readonly<Record<Retired, (publicKey: string) => string>> = {
+	forked: (key) => `two nodes signed with this node's key ${key}, as happens when a data folder is copied, so nobody trusts it any more`,
+	"given-up": (key) => `the database for this node's key ${key} was lost, and no peer could tell what the node had signed with that key`,
 };
 
 function identityPath(folder: string): string {
@@ -54,67 +57,69 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 	makeFolder(folder);
 	const path = identityPath(folder);
 	try {
-		if (hasIdentity(folder)) hideFromOthers(path, onReport);
-		else makeKey(path);
-		const { privateKey, publicKey } = readKeys(path);
-		const retired = whyRetired(publicKey);
-		if (retired === null)
-			return {
-				publicKey,
-				sign: (text) => sign(null, Buffer.from(text), privateKey).toString("base64url"),
-				seed: () => Buffer.from(privateKey.export({ format: "jwk" }).d!, "base64url"),
-			};
-		const aside = `${path}.${retired}-${new Date().toISOString().replaceAll(":", "")}`;
-		renameSync(path, aside);
-		onReport(`${WHY_RETIRED[retired](publicKey)}: it was moved to ${aside}, and this node goes on with a new one`);
+		if (hasIdentity(folder)) restrictPermissions(path, onReport);
+		else generateKey(path);
+		const identity = readIdentity(path);
+		const retired = whyRetired(identity.publicKey);
+		if (retired === null) return identity;
+		const movedTo = `${path}.${retired}-${new Date().toISOString().replaceAll(":", "")}`;
+		renameSync(path, movedTo);
+		onReport(`${RETIREMENT_MESSAGES[retired](identity.publicKey)}: it was moved to ${movedTo}, and this node continues with a new one`);
+		generateKey(path);
+		return readIdentity(path);
 	} catch (error) {
-		throw refusal(path, error);
+		throw toKeyError(path, error);
 	}
-	return openIdentity({ folder, onReport });
 }
 
-/** The public key of the node with this data folder. Generates none. Throws LedgerError. */
+/** Never generates a key. Throws LedgerError. */
 export function readPublicKey(folder: string): string {
-	const path = identityPath(folder);
 	try {
-		return readKeys(path).publicKey;
+		return readIdentity(identityPath(folder)).publicKey;
 	} catch (error) {
-		throw refusal(path, error);
+		throw toKeyError(identityPath(folder), error);
 	}
 }
 
-function refusal(path: string, error: unknown): LedgerError {
+function toKeyError(path: string, error: unknown): LedgerError {
 	return error instanceof LedgerError ? error : new LedgerError("unusable", `cannot use the key: ${explainFileError(error, path)}`);
 }
 
-function readKeys(path: string): { readonly privateKey: KeyObject; readonly publicKey: string } {
+function readIdentity(path: string): Identity {
 	const pem = readFileSync(path);
 	// OpenSSL's own messages do not help users.
 	const privateKey = attempt(() => createPrivateKey(pem), undefined);
-	const { crv, x: publicKey } = privateKey?.export({ format: "jwk" }) ?? {};
-	if (privateKey !== undefined && publicKey !== undefined && crv === "Ed25519") return { privateKey, publicKey };
-	const fault = privateKey === undefined ? "it is damaged" : "it is not of Ed25519";
-	const remedy = "put back a copy of it, or move it away to go on under a new key";
-	throw new LedgerError("unusable", `cannot use the key ${path}: ${fault}; ${remedy}`);
+	const jwk = privateKey?.export({ format: "jwk" });
+	if (privateKey === undefined || jwk?.crv !== "Ed25519") {
+		const problem = privateKey === undefined ? "it is damaged" : "it is not an Ed25519 key";
+		const remedy = "restore it from a backup, or move it away to continue with a new key";
+		throw new LedgerError("unusable", `cannot use the key ${path}: ${problem}; ${remedy}`);
+	}
+	// In a JSON Web Key, x is the public key and d the private one.
+	return {
+		publicKey: jwk.x!,
+		sign: (text) => sign(null, Buffer.from(text), privateKey).toString("base64url"),
+		seed: () => Buffer.from(jwk.d!, "base64url"),
+	};
 }
 
 /** Stores the key durably before it is used: a node that has signed with a key must find it again. */
-function makeKey(path: string): void {
+function generateKey(path: string): void {
 	const { privateKey } = generateKeyPairSync("ed25519", {
 		publicKeyEncoding: { type: "spki", format: "pem" },
 		privateKeyEncoding: { type: "pkcs8", format: "pem" },
 	});
-	writeAtomicallySync(path, privateKey, { mode: OWN_MODE });
+	writeAtomicallySync(path, privateKey, { mode: KEY_FILE_MODE });
 }
 
 /** If other users could read the key, restores its mode, and reports that. */
-function hideFromOthers(path: string, onReport: (line: string) => void): void {
+function restrictPermissions(path: string, onReport: (line: string) => void): void {
 	// Windows has no such modes.
-	const isOpen = (): boolean => process.platform !== "win32" && (statSync(path).mode & OTHERS_MASK) !== 0;
-	if (!isOpen()) return;
-	attempt(() => chmodSync(path, OWN_MODE), undefined);
-	const outcome = isOpen()
-		? " and still can: this user may not change its mode, or its file system keeps none"
-		: `; its mode is ${OWN_MODE.toString(8)} again`;
+	const isExposed = (): boolean => process.platform !== "win32" && (statSync(path).mode & GROUP_AND_OTHERS_BITS) !== 0;
+	if (!isExposed()) return;
+	attempt(() => chmodSync(path, KEY_FILE_MODE), undefined);
+	const outcome = isExposed()
+		? " and still can: this user may not change its mode, or its file system has no modes"
+		: `; its mode is ${KEY_FILE_MODE.toString(8)} again`;
 	onReport(`others could read this node's private key ${path}${outcome}`);
 }

@@ -1,33 +1,30 @@
-// The types of the ledger, as the node's database is called: what is written, what a node finds again at its next start, and the errors.
-import type { SearchChange, RestoredSearch as RememberedSearch, StoredLease } from "../search/shared/events.ts";
+// The types of the node's database: what can be written to it, what a node reads from it at its next start, and the errors of this folder.
+// Its main content is journals. A journal is the append-only log in which one key publishes its results, as a chain of signed batches.
+import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 
-/** One change of the database. Fields that are left out change nothing. Batches that exist already change nothing, nor does a second proof of a fork. */
+/** One atomic write. Fields that are left out stay as they are. Batches that are already stored are ignored, and so is a second fork of a key. */
 export interface Change extends SearchChange {
-	/** A later prime with the same exponent replaces an earlier one. */
+	/** Replaces any stored prime with the same exponent. */
 	readonly primes?: readonly StoredPrime[];
 	/** Addresses at which nodes have answered, with their ids. Replaces the whole list. */
-	readonly peers?: readonly KnownPeer[];
+	readonly peers?: StoredState["peers"];
 }
 
-/** What the database contained when it was opened. */
-export interface Remembered extends Pick<RememberedSearch, "journals" | "forks" | "unwritten"> {
-	/** The node's own lease as it was last stored; null if there is none. */
-	readonly lease: StoredLease | null;
+/** What the database contained when it was opened, apart from the batches. */
+export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" | "unwritten" | "lease"> {
 	readonly primes: readonly StoredPrime[];
-	readonly peers: readonly KnownPeer[];
-	readonly standing: NonNullable<SearchChange["standing"]>;
-	/**
-	 * The node's public key, if an earlier ledger was lost: peers may have batches of the node's own journal that are missing here. Empty if nothing was
-	 * lost, or the peers were asked since.
-	 */
+	readonly peers: readonly { readonly address: string; readonly id: number }[];
+	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
+	readonly standing: Pick<RestoredSearch, "known" | "wrong">;
+	/** The node's public key if an earlier database was lost, so that it has to ask its peers for the end of its own journal. Otherwise empty. */
 	readonly lostKey: string;
-	/** A public key that this node must not use any more, because no peer knew where its journal ends; empty if there is none. */
+	/** A public key that the node must not use any more, because no peer could tell it where that key's journal ends. Otherwise empty. */
 	readonly givenUpKey: string;
 }
 
 export interface StoredPrime {
 	readonly exponent: number;
-	/** The id of the node that counts as its finder. */
+	/** The id of the node that is credited with it. */
 	readonly finder: number;
 	/** The PRIME message that announced it, or null. */
 	readonly message: unknown;
@@ -35,22 +32,18 @@ export interface StoredPrime {
 	readonly isTested: boolean;
 }
 
-interface KnownPeer {
-	readonly address: string;
-	readonly id: number;
-}
+export type LedgerErrorCode =
+	| "in-use" // Another process holds the lock of the data folder.
+	| "gap" // A batch was to be stored before its predecessor. Only this change is refused.
+	| "damaged" // The next start moves the database aside and salvages its content.
+	| "newer" // A later version of this program has written the database.
+	| "unusable"; // Any other reason, such as a full disk.
 
-/**
- * in-use: another process holds the lock of the data folder. gap: an earlier batch of the journal is missing and must be stored first; only this change is
- * refused. damaged: the next opening moves the database aside. newer: a later version of the program made it. unusable: any other reason.
- */
-export type LedgerErrorCode = "in-use" | "gap" | "damaged" | "newer" | "unusable";
-
+/** A problem with the data folder, the database or the key, as opposed to a bug. The message is one line for the user. */
 export class LedgerError extends Error {
 	override readonly name = "LedgerError";
 	readonly code: LedgerErrorCode;
 
-	/** message: one line for users, which says what would help. */
 	constructor(code: LedgerErrorCode, message: string) {
 		super(message);
 		this.code = code;

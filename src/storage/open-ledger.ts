@@ -1,155 +1,136 @@
-// The node's database, called the ledger. It holds the lock of the data folder. Usually a thread does the work, so that the event loop never waits for
-// the disk: with a disk that takes 100 ms for an fsync, as SD cards do, the event loop would otherwise stop for 100 ms at each durable write. The
-// thread takes up to 20 MB, and a cluster of 12 nodes would need half as much memory again, so nodes with --throttle below 100 do without it.
+// The daemon's asynchronous interface to its database. Each method posts a request to database-thread.ts, which replies in the same order.
+// SQLite is synchronous, and an fsync on an SD card takes 100 ms, so that code usually runs in a worker thread. But a thread costs up to 20 MB, which
+// would add 50 % to the memory of a cluster. With `hasThread: false` the same code runs in the main thread, behind a MessageChannel.
 import { once } from "node:events";
 import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
-import type { PackedRecords } from "../search/knowledge/table.ts";
-import type { BatchesRead } from "../search/shared/events.ts";
-import type { Want } from "../search/payloads.ts";
 import { hasRoomForThread } from "../platform/thread-limit.ts";
+import type { PackedRecords } from "../search/knowledge/table.ts";
+import type { Want } from "../search/payloads.ts";
+import type { BatchesRead } from "../search/shared/events.ts";
 import { type FolderLock, lockFolder } from "./data-folder.ts";
-import { type Change, LedgerError, type Remembered } from "./ledger.ts";
 import type { Reply, Request } from "./database-thread.ts";
-import { type BatchTexts, type RecordsPart, toBatch, toRow } from "./store.ts";
+import { type Change, LedgerError, type StoredState } from "./ledger.ts";
+import { type BatchTexts, type RecordsChunk, toBatch, toRow } from "./store.ts";
 
 const THREAD = new URL(`./database-thread${extname(import.meta.url)}`, import.meta.url);
 
-interface LedgerOptions {
+interface OpenOptions {
 	/** Created if it is missing. */
 	readonly folder: string;
 	/** Receives one line for the log if a damaged database was moved aside. */
 	readonly onReport: (line: string) => void;
-	/** Default true. Without a thread the caller waits for the disk. */
 	readonly hasThread?: boolean;
 }
 
-/** Rejects with LedgerError if the folder cannot be used or is in use. */
-export async function openLedger(options: LedgerOptions): Promise<Ledger> {
-	const { folder, onReport, hasThread = true } = options;
+/** Locks the data folder and opens the database in it. Rejects with LedgerError if the folder cannot be used or is in use. */
+export async function openLedger({ folder, onReport, hasThread = true }: OpenOptions): Promise<Ledger> {
 	if (hasThread && !hasRoomForThread())
 		throw new LedgerError("unusable", "a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v");
 	const lock = lockFolder(folder);
-	const thread = hasThread ? new Worker(THREAD, { workerData: folder }) : await openHere(folder);
+	const thread = hasThread ? new Worker(THREAD, { workerData: folder }) : await serveInThisThread(folder);
 	try {
 		const [reply] = (await once(thread as Worker, "message")) as [Reply];
-		if (reply.type === "refused") throw new LedgerError(reply.code, reply.message);
-		const { remembered, report } = reply.value as { readonly remembered: Remembered; readonly report?: string };
+		if (reply.type === "error") throw new LedgerError(reply.code, reply.message);
+		const { restored, report } = reply.value as { readonly restored: StoredState; readonly report?: string };
 		if (report !== undefined) onReport(report);
-		return new Ledger(thread, lock, remembered);
+		return new Ledger(thread, lock, restored);
 	} catch (error) {
-		await end(thread);
-		lock.release();
+		await shutDown(thread, lock);
 		throw error;
 	}
 }
 
-async function end(thread: Worker | MessagePort): Promise<void> {
-	if (thread instanceof Worker) await thread.terminate();
-	else thread.close();
-}
-
-/** Runs the code of the thread in this thread. Requests and replies take the same way. */
-async function openHere(folder: string): Promise<MessagePort> {
-	const { open } = await import("./database-thread.ts");
+async function serveInThisThread(folder: string): Promise<MessagePort> {
+	const { serveDatabase } = await import("./database-thread.ts");
 	const { port1, port2 } = new MessageChannel();
-	open(folder, port2);
+	serveDatabase(folder, port2);
 	return port1;
 }
 
-/** What keep() has acknowledged survives any end of the process. */
+async function shutDown(thread: Worker | MessagePort, lock: FolderLock): Promise<void> {
+	if (thread instanceof Worker) await thread.terminate();
+	else thread.close();
+	lock.release();
+}
+
 export class Ledger {
-	readonly remembered: Remembered;
+	readonly restored: StoredState;
 	readonly #thread: Worker | MessagePort;
 	readonly #lock: FolderLock;
-	/** The requests that wait for a reply, in order. */
-	readonly #waiting: PromiseWithResolvers<unknown>[] = [];
+	/** The requests that wait for a reply, oldest first. */
+	readonly #pending: PromiseWithResolvers<unknown>[] = [];
 	#closing: Promise<void> | undefined;
-	/** Why every further request is refused: the ledger is closed, or a bug ended the thread. */
-	#refusal: unknown;
+	/** Once this is set, all further requests reject with it: the database is closed, or a bug has ended the thread. */
+	#finalError: unknown;
 
-	constructor(thread: Worker | MessagePort, lock: FolderLock, remembered: Remembered) {
-		this.remembered = remembered;
+	constructor(thread: Worker | MessagePort, lock: FolderLock, restored: StoredState) {
+		this.restored = restored;
 		this.#thread = thread;
 		this.#lock = lock;
-		thread.on("message", (reply: Reply) => this.#onReply(reply));
-		thread.on("error", (error) => this.#onFault(error));
+		thread.on("message", (reply: Reply) => {
+			const request = this.#pending.shift();
+			if (reply.type === "done") request?.resolve(reply.value);
+			else request?.reject(new LedgerError(reply.code, reply.message));
+		});
+		thread.on("error", (error) => {
+			this.#finalError = error;
+			for (const { reject } of this.#pending.splice(0)) reject(error);
+		});
 	}
 
 	/**
-	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change survives a power cut; with durable: false when it
-	 * survives the end of the process, and a power cut about a second later. Rejects with LedgerError if nothing was written; a later change may succeed.
+	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change would survive a power cut. With `durable: false` it
+	 * resolves when the change would survive a crash of the process, and the fsync follows about a second later.
+	 * Rejects with LedgerError if nothing was written; a later change may still succeed.
 	 */
 	async keep(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
-		await this.#ask({ type: "keep", order: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
+		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
 	}
 
-	/** Reads the wanted batches, journal by journal, until a RESULT message is full. */
+	/** Reads the signed batches of results that a peer wants, until they fill one RESULT message. */
 	async batches(wants: readonly Want[]): Promise<BatchesRead> {
-		const { texts, ...read } = (await this.#ask({ type: "pages", wants })) as BatchTexts;
-		return { ...read, batches: texts.map(toBatch) };
+		const { texts, bytes, remaining } = await this.#request<BatchTexts>({ type: "batches", wants });
+		return { batches: texts.map(toBatch), bytes, remaining };
 	}
 
 	/**
-	 * Passes on the records of all batches that existed at the opening, in the order in which the batches arrived, in chunks of some thousand. Their keys
-	 * are indexes into remembered.journals. Unknown kinds of records are left out. Call it once, before any journal is dropped.
+	 * Loads the results at the start: passes the records of all batches that existed at the opening to `onChunk`, a few thousand at a time, in the order
+	 * in which they were stored. A record names its key by an index into `restored.journals`. Call this once, before any journal is dropped.
 	 */
 	async records(onChunk: (chunk: PackedRecords) => void): Promise<void> {
-		// The thread prepares one chunk ahead. setImmediate() lets other events have their turn: Node would handle closely following messages of a
-		// thread without a break.
-		for (let after: number | null = 0, asked = this.#askRecords(0); after !== null;) {
-			const part: RecordsPart = await asked;
-			({ after } = part);
-			if (after !== null) asked = this.#askRecords(after);
-			if (part.chunk.rows.length > 0 || part.chunk.finders.length > 0) onChunk(part.chunk);
+		let next: Promise<RecordsChunk> | null = this.#request({ type: "records", afterId: 0 });
+		while (next !== null) {
+			const { records, lastId }: RecordsChunk = await next;
+			// The thread reads the next chunk while we handle this one. The catch() prevents an unhandled rejection if onChunk() throws.
+			next = lastId === null ? null : this.#request({ type: "records", afterId: lastId });
+			next?.catch(() => {});
+			if (records.rows.length > 0 || records.finders.length > 0) onChunk(records);
+			// Lets other events run. Node would otherwise handle one reply of the thread after another without a break.
 			await setImmediate();
 		}
 	}
 
-	/** Writes what is waiting and releases the folder. May be called any number of times. */
+	/** Completes the pending writes and unlocks the folder. May be called repeatedly. */
 	close(): Promise<void> {
-		this.#closing ??= this.#close();
+		this.#closing ??= this.#close().finally(() => shutDown(this.#thread, this.#lock));
 		return this.#closing;
 	}
 
 	async #close(): Promise<void> {
-		try {
-			if (this.#refusal === undefined) {
-				const closed = this.#ask({ type: "close" });
-				this.#refusal = new LedgerError("unusable", "the ledger is closed");
-				await closed;
-			}
-		} finally {
-			await end(this.#thread);
-			this.#lock.release();
-		}
+		if (this.#finalError !== undefined) return;
+		const closed = this.#request({ type: "close" });
+		this.#finalError = new LedgerError("unusable", "the database is closed");
+		await closed;
 	}
 
-	#askRecords(after: number): Promise<RecordsPart> {
-		const asked = this.#ask({ type: "records", after }) as Promise<RecordsPart>;
-		// If onChunk() throws, nobody handles a rejection.
-		asked.catch(() => undefined);
-		return asked;
-	}
-
-	#ask(request: Request): Promise<unknown> {
-		if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
-		const waiting = Promise.withResolvers<unknown>();
-		this.#waiting.push(waiting);
+	#request<Result>(request: Request): Promise<Result> {
+		if (this.#finalError !== undefined) return Promise.reject(this.#finalError);
+		const reply = Promise.withResolvers<unknown>();
+		this.#pending.push(reply);
 		// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread, not a window
 		this.#thread.postMessage(request, []);
-		return waiting.promise;
-	}
-
-	#onReply(reply: Reply): void {
-		const waiting = this.#waiting.shift();
-		if (reply.type === "done") waiting?.resolve(reply.value);
-		else waiting?.reject(new LedgerError(reply.code, reply.message));
-	}
-
-	#onFault(error: unknown): void {
-		this.#refusal = error;
-		for (const { reject } of this.#waiting.splice(0)) reject(error);
+		return reply.promise as Promise<Result>;
 	}
 }

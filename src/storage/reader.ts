@@ -1,15 +1,15 @@
-// Reads a ledger for a command. It needs no lock, so it works while a daemon writes, and it changes nothing.
+// Reads a node's database for `gimps-node results`. It takes no lock and changes nothing, so it also works while the node is running.
 import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import type { Batch } from "../search/batch.ts";
 import { databasePath, openForReading } from "./database.ts";
-import { LedgerError, type Remembered } from "./ledger.ts";
-import { valuesIn } from "./schema.ts";
+import { LedgerError, type StoredState } from "./ledger.ts";
+import { readSmallTables } from "./schema.ts";
 import { query, toLedgerError } from "./sqlite.ts";
-import { expectUnchanged, toBatch } from "./store.ts";
+import { assertIntact, toBatch } from "./store.ts";
 
-/** Batches are read in parts of this size. Between two parts the daemon can truncate its write-ahead log. */
-const PART_BATCHES = 64;
+/** Short queries let a running node truncate its write-ahead log in between. */
+const BATCHES_PER_QUERY = 64;
 
 export interface BatchRange {
 	/** Only batches that may contain exponents in this range. */
@@ -19,36 +19,37 @@ export interface BatchRange {
 	readonly key?: string;
 }
 
-type PartRow = [id: number, key: string, seq: number, sum: string, sig: string, text: string];
+type Row = [id: number, key: string, seq: number, sum: string, sig: string, text: string];
 
 export class LedgerReader {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
 
-	/** Throws LedgerError if the folder contains no ledger that this version can read. */
+	/** Throws LedgerError if the folder contains no database that this version can read. */
 	constructor(folder: string) {
 		this.#path = databasePath(folder);
-		if (!existsSync(this.#path)) throw new LedgerError("unusable", `there is no ledger in ${folder}`);
+		if (!existsSync(this.#path)) throw new LedgerError("unusable", `there is no database in ${folder}`);
 		this.#database = openForReading(this.#path);
 	}
 
-	/** The batches in the order in which they were written, including those written meanwhile. Throws LedgerError. */
+	/** Yields the signed batches of results in the order in which they were stored, including those that are stored meanwhile. Throws LedgerError. */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
-			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${PART_BATCHES}`;
-		for (let after: number | undefined = 0; after !== undefined;) {
-			const part: PartRow[] = this.#all(sql, after, from, to, key ?? null);
-			for (const [, owner, seq, sum, sig, text] of part) {
-				expectUnchanged({ key: owner, seq, sum, sig, text });
+			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${BATCHES_PER_QUERY}`;
+		let afterId: number | undefined = 0;
+		while (afterId !== undefined) {
+			const rows: Row[] = this.#query(sql, afterId, from, to, key ?? null);
+			for (const [, signer, seq, sum, sig, text] of rows) {
+				assertIntact({ key: signer, seq, sum, sig, text });
 				yield toBatch({ text, sig });
 			}
-			after = part.at(-1)?.[0];
+			afterId = rows.at(-1)?.[0];
 		}
 	}
 
-	/** Everything else. Throws LedgerError. */
-	values(): Omit<Remembered, "journals"> {
-		return valuesIn((table) => this.#all(`SELECT * FROM ${table}`));
+	/** Reads the other content, such as the primes and the trusted keys. Throws LedgerError. */
+	values(): Omit<StoredState, "journals"> {
+		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}
 
 	/** May be called any number of times. */
@@ -56,7 +57,7 @@ export class LedgerReader {
 		if (this.#database.isOpen) this.#database.close();
 	}
 
-	#all<Found>(sql: string, ...values: (number | string | null)[]): Found[] {
+	#query<Result>(sql: string, ...values: (number | string | null)[]): Result[] {
 		try {
 			return query(this.#database, sql, ...values);
 		} catch (error) {

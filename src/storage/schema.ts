@@ -1,18 +1,20 @@
-// The tables of the ledger: their migrations, and everything that is read from them at the start except the batches. A journal is the signed append-only log of
-// one key, and a batch (a row of the table "pages") is a signed group of its records.
+// The tables of the node's database: their definition, their migrations, and how the small ones are read. docs/LEDGER.md describes them for users.
+// Each key publishes its results in a journal, an append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import type { WireRecord } from "../search/record.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
-import type { Remembered, StoredPrime } from "./ledger.ts";
+import type { StoredState, StoredPrime } from "./ledger.ts";
 import { query } from "./sqlite.ts";
 
 /**
- * Schema migrations: step n turns the tables of version n - 1 into those of version n. Released steps never change.
- * pages.text is the exact text that was signed (textOf in search/batch.ts), and sum a checksum of text and sig. low and high are its lowest and highest
- * exponent. journals.seq and hash belong to the journal's last batch; bytes is the size of its batches and its fork.
+ * Migration n turns the tables of version n - 1 into those of version n. Released migrations never change.
+ * - journals: `seq` and `hash` are those of the journal's last batch; `bytes` is the size of its batches and its fork.
+ * - pages: `text` is the exact text that was signed, `sum` a checksum of text and signature, `low` and `high` the lowest and highest exponent.
+ * - forks: two different batches that a key signed with the same number.
+ * - leases: at most one row, with the exponents that this node has reserved.
  */
-const STEPS = [
+const MIGRATIONS = [
 	`CREATE TABLE journals (
 		id INTEGER PRIMARY KEY,
 		key TEXT NOT NULL UNIQUE,
@@ -38,25 +40,26 @@ const STEPS = [
 	CREATE TABLE notes (name TEXT PRIMARY KEY, text TEXT NOT NULL) STRICT;`,
 ] as const;
 
-export const SCHEMA_VERSION = STEPS.length;
+export const SCHEMA_VERSION = MIGRATIONS.length;
 
-/** Names of notes. LOST_LEDGER is Remembered.lostKey. */
-export const LOST_LEDGER = "lost-ledger";
-export const GIVEN_UP_KEY = "given-up-key";
-export const STANDING = "standing";
-export const UNWRITTEN = "unwritten";
+/** The name under which each of these fields of StoredState is stored in the table "notes". */
+export const NOTES = { lostKey: "lost-ledger", givenUpKey: "given-up-key", standing: "standing", unwritten: "unwritten" } as const;
 
 /** 0 for an empty database. */
 export function versionOf(database: DatabaseSync): number {
 	return query<[number]>(database, "PRAGMA user_version")[0]![0];
 }
 
-/** Runs all missing migrations in one transaction. firstRows: statements that fill a new database. */
-export function migrate(database: DatabaseSync, firstRows = ""): void {
+export function isEmpty(database: DatabaseSync): boolean {
+	return query(database, "SELECT 1 FROM sqlite_schema").length === 0;
+}
+
+/** Runs all missing migrations in one transaction. If the database is new, `initialSql` runs in the same transaction. */
+export function migrate(database: DatabaseSync, initialSql: string): void {
 	const version = versionOf(database);
 	if (version === SCHEMA_VERSION) return;
-	const rows = version === 0 ? firstRows : "";
-	database.exec(`BEGIN IMMEDIATE; ${STEPS.slice(version).join("")} ${rows} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
+	const rows = version === 0 ? initialSql : "";
+	database.exec(`BEGIN IMMEDIATE; ${MIGRATIONS.slice(version).join("")} ${rows} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
 }
 
 /** Every column that this program reads or writes. Preparing this query fails if one of them is missing. */
@@ -65,21 +68,21 @@ const ALL_COLUMNS = `
 		e.exponent, e.finder, e.message, a.address, a.id, a.last_good_at, l.id, l.value, n.name, n.text
 	FROM journals j, pages p, forks f, primes e, peers a, leases l, notes n`;
 
-/** Whether the database has the ledger's tables and columns; users may add their own. True for an empty database. */
-export function hasOwnTables(database: DatabaseSync): boolean {
-	if (versionOf(database) === 0) return query(database, "SELECT 1 FROM sqlite_schema").length === 0;
+/** Whether the database is empty, or has all our tables and columns. Users may add their own. */
+export function hasExpectedTables(database: DatabaseSync): boolean {
+	if (versionOf(database) === 0) return isEmpty(database);
 	return attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
 }
 
-/** The values of a row in the order of its columns, so that a damaged column name does not lose the data below it. */
+/** Columns are read by position, not by name, so that their data can be salvaged even if a column's name is damaged. */
 export type Row = readonly SQLOutputValue[];
 
-/** Reads everything that is stored besides the batches. Values that are damaged are left out, and onDamaged() is called with the name of their table. */
-export function valuesIn(
-	rowsOf: (table: string) => readonly Row[],
+/** Reads all tables except journals and pages. If a value is not valid JSON, calls `onDamaged` with the table's name, and treats the value as missing. */
+export function readSmallTables(
+	readRows: (table: string) => readonly Row[],
 	onDamaged: (table: string) => void = () => {},
-): Omit<Remembered, "journals"> {
-	const parsed = (table: string, text: SQLOutputValue | undefined): unknown => {
+): Omit<StoredState, "journals"> {
+	const parseJson = (table: string, text: SQLOutputValue | undefined): unknown => {
 		if (typeof text !== "string") return undefined;
 		try {
 			return JSON.parse(text);
@@ -88,21 +91,21 @@ export function valuesIn(
 			return undefined;
 		}
 	};
-	const notes = new Map(rowsOf("notes").map(([name, text]) => [name, String(text)]));
-	const { known = [], wrong = [] } = (parsed("notes", notes.get(STANDING)) ?? {}) as Partial<Remembered["standing"]>;
+	const notes = new Map(readRows("notes").map(([name, text]) => [name, String(text)]));
+	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing)) ?? {}) as Partial<StoredState["standing"]>;
 	return {
 		standing: { known, wrong },
-		unwritten: (parsed("notes", notes.get(UNWRITTEN)) ?? []) as readonly WireRecord[],
-		lostKey: notes.get(LOST_LEDGER) ?? "",
-		givenUpKey: notes.get(GIVEN_UP_KEY) ?? "",
-		lease: (parsed("leases", rowsOf("leases")[0]?.[1]) ?? null) as StoredLease | null,
-		primes: rowsOf("primes").flatMap(([exponent, finder, text]) => {
-			const { message = null, isTested = false } = (parsed("primes", text) ?? {}) as Partial<StoredPrime>;
+		unwritten: (parseJson("notes", notes.get(NOTES.unwritten)) ?? []) as readonly WireRecord[],
+		lostKey: notes.get(NOTES.lostKey) ?? "",
+		givenUpKey: notes.get(NOTES.givenUpKey) ?? "",
+		lease: (parseJson("leases", readRows("leases")[0]?.[1]) ?? null) as StoredLease | null,
+		primes: readRows("primes").flatMap(([exponent, finder, text]) => {
+			const { message = null, isTested = false } = (parseJson("primes", text) ?? {}) as Partial<StoredPrime>;
 			return typeof exponent === "number" && typeof finder === "number" ? { exponent, finder, message, isTested } : [];
 		}),
-		peers: rowsOf("peers").flatMap(([address, id]) => (typeof address === "string" && typeof id === "number" ? { address, id } : [])),
-		forks: rowsOf("forks").flatMap(([, text]) => {
-			const batches = parsed("forks", text) as Fork["batches"] | undefined;
+		peers: readRows("peers").flatMap(([address, id]) => (typeof address === "string" && typeof id === "number" ? { address, id } : [])),
+		forks: readRows("forks").flatMap(([, text]) => {
+			const batches = parseJson("forks", text) as Fork["batches"] | undefined;
 			return batches === undefined ? [] : { key: batches[0].key, batches };
 		}),
 	};

@@ -8,15 +8,15 @@ export function hashText(text: string): string {
 }
 
 /**
- * Whether the owner of the key signed the text; key and sig have the form that Identity uses. Never rejects. Malformed input is false, and so is a second
- * base64url spelling of the same bytes.
+ * Whether the owner of the key signed the text. Never rejects: malformed input gives false. So does non-canonical base64url, because it would give one key
+ * or signature several spellings.
  */
 export function verifyText(publicKey: string, text: string, sig: string): Promise<boolean> {
 	const key = readKey(publicKey);
 	const signature = Buffer.from(sig, "base64url");
 	if (key === undefined || signature.toString("base64url") !== sig) return Promise.resolve(false);
 	return new Promise((resolve) => {
-		verify(null, Buffer.from(text), key, signature, (error, isGood) => resolve(error === null && isGood));
+		verify(null, Buffer.from(text), key, signature, (error, isValid) => resolve(error === null && isValid));
 	});
 }
 

@@ -1,33 +1,32 @@
-// Helpers for node:sqlite: typed statements, and what SQLite's errors mean for the ledger.
+// Helpers for node:sqlite: queries with cached statements, and the translation of SQLite's errors into messages for users.
 import { accessSync, constants, existsSync } from "node:fs";
 import { toNamespacedPath } from "node:path";
 import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { explainFileError, obstacleAt } from "../platform/file-error.ts";
 import { LedgerError } from "./ledger.ts";
 
-/** Opens a database file. On Windows SQLite accepts paths of more than 260 characters only in this form, unlike Node's own functions. */
+/** Opens a database file. On Windows, SQLite accepts a path of more than 260 characters only with the prefix that toNamespacedPath() adds. */
 export function openSqlite(path: string, options: DatabaseSyncOptions = {}): DatabaseSync {
 	return new DatabaseSync(toNamespacedPath(path), options);
 }
 
-const prepared = new WeakMap<DatabaseSync, Map<string, StatementSync>>();
+const statementCaches = new WeakMap<DatabaseSync, Map<string, StatementSync>>();
 
-/** Prepares each SQL text once for a database. */
 function statement(database: DatabaseSync, sql: string): StatementSync {
-	const known = prepared.get(database) ?? new Map<string, StatementSync>();
-	prepared.set(database, known);
-	const found = known.get(sql) ?? database.prepare(sql);
-	known.set(sql, found);
-	found.setReturnArrays(true);
-	return found;
+	const cache = statementCaches.get(database) ?? new Map<string, StatementSync>();
+	statementCaches.set(database, cache);
+	const prepared = cache.get(sql) ?? database.prepare(sql);
+	cache.set(sql, prepared);
+	prepared.setReturnArrays(true);
+	return prepared;
 }
 
-/** Performs an SQL command, and returns its rows as arrays. The caller states their type; nothing checks it against the SQL. */
+/** Runs an SQL statement, and returns its rows as arrays. The caller states their type; nothing checks it against the SQL. */
 export function query<Row>(database: DatabaseSync, sql: string, ...values: readonly SQLInputValue[]): Row[] {
 	return statement(database, sql).all(...values) as unknown as Row[];
 }
 
-/** As query(), but reads one row at a time. */
+/** Like query(), but reads one row at a time. */
 export function rowByRow<Row>(database: DatabaseSync, sql: string, ...values: readonly SQLInputValue[]): Iterable<Row> {
 	return statement(database, sql).iterate(...values) as Iterable<unknown> as Iterable<Row>;
 }
@@ -44,36 +43,37 @@ export function isBusy(error: unknown): boolean {
 	return codeOf(error) === BUSY;
 }
 
-/** Whether SQLite or the runtime reports a problem with a database file; other errors are bugs of this program. */
-export function isFromSqlite(error: unknown): boolean {
-	return codeOf(error) !== undefined || isForeign(error);
+/** Whether the error comes from SQLite, or from reading a damaged number in a database. */
+export function isSqliteError(error: unknown): boolean {
+	return codeOf(error) !== undefined || isIntegerOverflow(error);
 }
 
-/** Converts an error of SQLite into a LedgerError. Returns a LedgerError unchanged, and throws everything else: it is a bug. */
+/** Converts errors that mean damage, or a refusal by the operating system, into a LedgerError. Returns a LedgerError as it is. Rethrows all others as bugs. */
 export function toLedgerError(error: unknown, path: string): LedgerError {
 	if (error instanceof LedgerError) return error;
 	const code = codeOf(error);
 	const { message } = error as Error;
 	const isOtherFormat = code === ERROR && message.startsWith("unsupported file format");
-	if (DAMAGED.includes(code) || isForeign(error) || isOtherFormat) return new LedgerError("damaged", `${path} is damaged: ${message}`);
-	if (REFUSED.includes(code)) return new LedgerError("unusable", `cannot use the ledger: ${explainSqlite(error, path)}`);
+	if (DAMAGED.includes(code) || isIntegerOverflow(error) || isOtherFormat)
+		return new LedgerError("damaged", `${path} is damaged: ${message}`);
+	if (REFUSED.includes(code)) return new LedgerError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
 	throw error;
 }
 
-/** SQLite says only that it cannot open or read a file; the system knows why. */
+/** SQLite reports only that it cannot open or read a file. This asks the file system for the reason. */
 export function explainSqlite(error: unknown, path: string): string {
 	const obstacle = [path, `${path}-wal`, `${path}-shm`].map((file) => obstacleAt(file)).find((found) => found !== undefined);
 	if (obstacle !== undefined) return obstacle;
 	try {
 		if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK);
-	} catch (refusal) {
-		return explainFileError(refusal, path);
+	} catch (accessError) {
+		return explainFileError(accessError, path);
 	}
 	return explainFileError(error, path);
 }
 
-/** The runtime refuses an integer that is too large for a number. This program never writes one. */
-function isForeign(error: unknown): boolean {
+/** Node throws this when it reads an integer that is too large for a JavaScript number. We never write one, so the file must be damaged. */
+function isIntegerOverflow(error: unknown): boolean {
 	return (error as NodeJS.ErrnoException).code === "ERR_OUT_OF_RANGE";
 }
 

@@ -1,135 +1,104 @@
-// Reads and writes the tables of the ledger (schema.ts). It is synchronous: usually it runs in a thread of its own (database-thread.ts).
+// The SQL statements that write the node's database and read its batches; schema.ts has the tables. Synchronous, and called by database-thread.ts.
+// A journal is the append-only log of one key: a chain of signed batches of results (records), numbered by `seq` from 1. Each batch is a row of the table
+// "pages". It is stored as the exact text that was signed, with a checksum, because SQLite does not notice a flipped bit in a text.
 import type { DatabaseSync } from "node:sqlite";
+import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
-import { MAX_BATCHES_PER_MESSAGE, FULL_RESULT_BYTES } from "../search/limits.ts";
-import { type HashedBatch, type Batch, MAX_BATCH_BYTES, recordsOf, batchText } from "../search/batch.ts";
+import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts";
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packed, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
-import { hashText } from "./signatures.ts";
 import { type Change, LedgerError } from "./ledger.ts";
-import { GIVEN_UP_KEY, LOST_LEDGER, SCHEMA_VERSION, STANDING, UNWRITTEN } from "./schema.ts";
+import { NOTES, SCHEMA_VERSION } from "./schema.ts";
+import { hashText } from "./signatures.ts";
 import { query, rowByRow } from "./sqlite.ts";
 
-/** A change on its way to the thread, in which batches are texts. */
-export interface WriteOrder extends Omit<Change, "batches"> {
+/** A Change whose batches have been converted to rows. */
+export interface RowChange extends Omit<Change, "batches"> {
+	/** Whether the commit must wait for an fsync. */
 	readonly durable: boolean;
 	readonly batches: readonly BatchRow[];
 }
 
-interface BatchRow {
+interface SignedText {
+	readonly text: string;
+	readonly sig: string;
+}
+
+interface BatchRow extends SignedText {
 	readonly key: string;
 	readonly seq: number;
 	/** The lowest and the highest exponent of its records. */
 	readonly low: number;
 	readonly high: number;
 	readonly hash: string;
-	readonly sig: string;
-	readonly text: string;
 }
 
-export function toRow({ batch, hash }: HashedBatch): BatchRow {
-	let low = Number.MAX_SAFE_INTEGER;
-	let high = 0;
-	for (const record of batch.records) {
-		low = Math.min(low, record[0]);
-		high = Math.max(high, lastExponentOf(record));
-	}
-	return { key: batch.key, seq: batch.seq, low, high, hash, sig: batch.sig, text: batchText(batch) };
-}
-
-/** The JSON array that textOf() makes of a batch: this text is signed. */
-type BatchText = readonly [title: string, key: string, seq: number, prev: string, time: number, records: readonly WireRecord[]];
-
-export function toBatch({ text, sig }: Pick<BatchRow, "text" | "sig">): Batch {
-	const [, key, seq, prev, time, records] = JSON.parse(text) as BatchText;
-	return { key, seq, prev, time, records, sig };
-}
-
-export function sumOf({ text, sig }: Pick<BatchRow, "text" | "sig">): string {
-	return hashText(text + sig);
-}
-
-/** The text of a batch begins with its key and number. */
-export function isBatchOf(text: string, key: string, seq: number): boolean {
-	return text.startsWith(`["gimps-node page","${key}",${seq},`);
-}
-
-/** Throws LedgerError if the text or signature differs from what was written: SQLite does not notice a flipped bit in a text. */
-export function expectUnchanged(batch: Pick<BatchRow, "key" | "seq" | "sig" | "text"> & { readonly sum: string }): void {
-	if (sumOf(batch) === batch.sum && isBatchOf(batch.text, batch.key, batch.seq)) return;
-	throw new LedgerError("damaged", `the ledger is damaged: page ${batch.seq} of ${batch.key} is not what was kept`);
-}
-
-/** The texts of wanted batches; the other fields are those of BatchesRead in search/shared/events.ts. */
 export interface BatchTexts {
-	readonly texts: readonly Pick<BatchRow, "text" | "sig">[];
+	readonly texts: readonly SignedText[];
 	readonly bytes: number;
+	/** What was wanted but did not fit. */
 	readonly remaining: readonly Want[];
 }
 
-/** One chunk of the records of all batches. */
-export interface RecordsPart {
-	readonly chunk: PackedRecords;
-	/** The argument for the next call; null at the end. */
-	readonly after: number | null;
+export interface RecordsChunk {
+	readonly records: PackedRecords;
+	/** The id of the last batch in this chunk, after which the next chunk starts; null at the end. */
+	readonly lastId: number | null;
 }
 
-/** Records are sent in chunks of 4,096, which keep their reader busy for about a millisecond. */
-const CHUNK_NUMBERS = 4_096 * PACKED_NUMBERS;
-/** The last batch of a chunk may exceed that: a record takes at least four bytes of a batch. */
-const BATCH_NUMBERS = (MAX_BATCH_BYTES / 4) * PACKED_NUMBERS;
-
-type RecordRow = [id: number, journal: number, seq: number, sum: string, sig: string, text: string];
+/** A chunk ends with the batch that brings it to this size. It keeps the main thread busy for about a millisecond. */
+const RECORDS_PER_CHUNK = 4_096;
+/** A record takes at least four bytes. */
+const MAX_RECORDS_PER_BATCH = MAX_BATCH_BYTES / 4;
 
 export class Store {
 	readonly #database: DatabaseSync;
-	/** The journals that existed when the database was opened, by id. place: their index in Remembered.journals. */
-	readonly #places = new Map<number, { readonly key: string; readonly place: number }>();
-	/** The id of the last batch that existed when the database was opened. */
-	readonly #lastId: number;
+	/** The journals that existed when the database was opened, by id, each with its index in StoredState.journals. */
+	readonly #journalsAtOpening = new Map<number, { readonly key: string; readonly index: number }>();
+	readonly #lastBatchIdAtOpening: number;
 	/** Whether a power cut could still undo the last write. */
-	isVolatile = false;
+	needsSync = false;
 
 	constructor(database: DatabaseSync) {
 		this.#database = database;
-		[[this.#lastId]] = query<[number]>(database, "SELECT coalesce(max(id), 0) FROM pages") as [[number]];
+		this.#lastBatchIdAtOpening = query<[number]>(database, "SELECT coalesce(max(id), 0) FROM pages")[0]![0];
 		const journals = query<[number, string]>(database, "SELECT id, key FROM journals WHERE seq > 0 ORDER BY id");
-		for (const [place, [id, key]] of journals.entries()) this.#places.set(id, { key, place });
+		for (const [index, [id, key]] of journals.entries()) this.#journalsAtOpening.set(id, { key, index });
 	}
 
-	/** Writes all orders in one transaction. Throws SQLite's errors. */
-	write(orders: readonly WriteOrder[]): void {
-		const isDurable = orders.some((order) => order.durable);
+	/** Writes all changes in one transaction. Throws SQLite's errors, or LedgerError if a batch would leave a gap in its journal. */
+	write(changes: readonly RowChange[]): void {
+		const isDurable = changes.some((change) => change.durable);
 		this.#database.exec(`PRAGMA synchronous = ${isDurable ? "FULL" : "NORMAL"}; BEGIN IMMEDIATE`);
 		try {
-			for (const order of orders) this.#apply(order);
+			for (const change of changes) this.#apply(change);
 			this.#database.exec("COMMIT");
 		} catch (error) {
 			if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
 			throw error;
 		}
-		this.isVolatile = !isDurable;
+		this.needsSync = !isDurable;
 	}
 
-	/** Makes everything before it durable, by a durable write that changes nothing. */
-	makeDurable(): void {
+	/** Makes all earlier writes durable. It forces an fsync by a durable write that changes nothing. */
+	sync(): void {
 		this.#database.exec(`PRAGMA synchronous = FULL; PRAGMA user_version = ${SCHEMA_VERSION}`);
-		this.isVolatile = false;
+		this.needsSync = false;
 	}
 
-	/** Reads the wanted batches, journal by journal, until a RESULT message is full. */
+	/** Reads the batches that a peer wants, until they fill one RESULT message. A want is [key, first seq, number of batches]. */
 	batches(wants: readonly Want[]): BatchTexts {
-		const texts: BatchTexts["texts"][number][] = [];
+		const texts: SignedText[] = [];
 		let bytes = 0;
-		for (const [at, [key, from, count]] of wants.entries()) {
-			const [id = 0, last = 0] = this.#journal(key) ?? [];
-			for (let seq = from; seq < from + count && seq <= last; seq++) {
+		for (const [index, [key, from, count]] of wants.entries()) {
+			const [id = 0, lastSeq = 0] = this.#findJournal(key) ?? [];
+			for (let seq = from; seq < from + count && seq <= lastSeq; seq++) {
 				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE)
-					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
-				const [batch] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
-				if (batch === undefined) throw new LedgerError("damaged", `the ledger is damaged: page ${seq} of ${key} is missing`);
-				const [sum, sig, text] = batch;
-				expectUnchanged({ key, seq, sum, sig, text });
+					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
+				const [row] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
+				if (row === undefined) throw new LedgerError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
+				const [sum, sig, text] = row;
+				assertIntact({ key, seq, sum, sig, text });
 				texts.push({ text, sig });
 				bytes += Buffer.byteLength(text);
 			}
@@ -137,87 +106,114 @@ export class Store {
 		return { texts, bytes, remaining: [] };
 	}
 
-	/** The next chunk of records, from the batches after this id. */
-	records(after: number): RecordsPart {
-		const rows = new Uint32Array(CHUNK_NUMBERS + BATCH_NUMBERS);
-		let length = 0;
+	/** Reads the next chunk of the records that existed at the opening. Each record is packed into PACKED_NUMBERS integers, so the chunk is cheap to transfer. */
+	records(afterId: number): RecordsChunk {
+		const rows = new Uint32Array((RECORDS_PER_CHUNK + MAX_RECORDS_PER_BATCH) * PACKED_NUMBERS);
 		const finders: PackedRecords["finders"][number][] = [];
-		const chunk = (): PackedRecords => ({ rows: rows.slice(0, length), finders });
-		const batches = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
-		for (const [id, journal, seq, sum, sig, text] of rowByRow<RecordRow>(this.#database, batches, after, this.#lastId)) {
-			const known = this.#places.get(journal);
-			// This journal was created after the opening, with the id of a deleted one.
-			if (known === undefined) continue;
-			expectUnchanged({ key: known.key, seq, sum, sig, text });
-			const { records } = toBatch({ text, sig });
-			for (const found of records.flatMap((wire) => findersIn(wire) ?? [])) finders.push({ ...found, key: known.place });
-			for (const record of recordsOf({ records })) {
+		let count = 0;
+		const chunk = (lastId: number | null): RecordsChunk => ({ records: { rows: rows.slice(0, count * PACKED_NUMBERS), finders }, lastId });
+		const sql = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
+		type Row = [number, number, number, string, string, string];
+		for (const [id, journalId, seq, sum, sig, text] of rowByRow<Row>(this.#database, sql, afterId, this.#lastBatchIdAtOpening)) {
+			const journal = this.#journalsAtOpening.get(journalId);
+			// The batch was stored after the opening, and has reused the id of a deleted one.
+			if (journal === undefined) continue;
+			assertIntact({ key: journal.key, seq, sum, sig, text });
+			const batch = toBatch({ text, sig });
+			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...credit, key: journal.index });
+			for (const record of recordsOf(batch)) {
 				const { kind, high, low, shift } = packed(record);
-				rows.set([known.place, record.exponent, kind, high, low, shift], length);
-				length += PACKED_NUMBERS;
+				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
+				count++;
 			}
-			if (length >= CHUNK_NUMBERS) return { chunk: chunk(), after: id };
+			if (count >= RECORDS_PER_CHUNK) return chunk(id);
 		}
-		return { chunk: chunk(), after: null };
+		return chunk(null);
 	}
 
 	close(): void {
 		this.#database.close();
 	}
 
-	#apply(order: WriteOrder): void {
-		const { dropKeys = [], batches, forks = [], lease, primes = [], peers, standing, unwritten, isJournalRecovered, givenUpKey } = order;
-		for (const key of dropKeys) this.#drop(key);
-		for (const batch of batches) this.#keepBatch(batch);
-		for (const fork of forks) this.#keepFork(fork.key, JSON.stringify(fork.batches));
-		if (lease !== undefined) this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(lease));
+	#apply(change: RowChange): void {
+		for (const key of change.dropKeys ?? []) this.#dropJournal(key);
+		for (const batch of change.batches) this.#addBatch(batch);
+		for (const fork of change.forks ?? []) this.#addFork(fork.key, JSON.stringify(fork.batches));
+		if (change.lease !== undefined) this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(change.lease));
 		const addPrime = "INSERT OR REPLACE INTO primes (exponent, finder, message) VALUES (?, ?, ?)";
-		for (const { exponent, finder, message, isTested } of primes)
+		for (const { exponent, finder, message, isTested } of change.primes ?? [])
 			this.#query(addPrime, exponent, finder, JSON.stringify({ message, isTested }));
-		if (peers !== undefined) this.#query("DELETE FROM peers");
-		for (const { address, id } of peers ?? [])
+		if (change.peers !== undefined) this.#query("DELETE FROM peers");
+		for (const { address, id } of change.peers ?? [])
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
-		if (standing !== undefined) this.#note(STANDING, JSON.stringify(standing));
-		if (unwritten !== undefined) this.#note(UNWRITTEN, JSON.stringify(unwritten));
-		if (isJournalRecovered === true) for (const name of [LOST_LEDGER, GIVEN_UP_KEY]) this.#note(name, "");
-		if (givenUpKey !== undefined) this.#note(GIVEN_UP_KEY, givenUpKey);
+		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
+		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
+		if (change.isJournalRecovered === true) for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
+		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);
 	}
 
-	#note(name: string, text: string): void {
+	#setNote(name: string, text: string): void {
 		this.#query("INSERT OR REPLACE INTO notes (name, text) VALUES (?, ?)", name, text);
 	}
 
-	#keepBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
-		const [id, last] = this.#journal(key) ?? this.#addJournal(key);
-		if (seq <= last) return;
-		if (seq > last + 1) throw new LedgerError("gap", `page ${seq} of ${key} cannot be kept: the last one kept is ${last}`);
+	#addBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
+		const [id, lastSeq] = this.#findOrAddJournal(key);
+		if (seq <= lastSeq) return;
+		if (seq > lastSeq + 1) throw new LedgerError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
 		const insert = "INSERT INTO pages (journal, seq, low, high, sum, sig, text) VALUES (?, ?, ?, ?, ?, ?, ?)";
-		this.#query(insert, id, seq, low, high, sumOf({ text, sig }), sig, text);
+		this.#query(insert, id, seq, low, high, checksum({ text, sig }), sig, text);
 		this.#query("UPDATE journals SET seq = ?, hash = ?, bytes = bytes + ? WHERE id = ?", seq, hash, Buffer.byteLength(text), id);
 	}
 
-	#keepFork(key: string, text: string): void {
-		const [id] = this.#journal(key) ?? this.#addJournal(key);
+	/** A fork is two different batches with the same key and number, which prove that the key cannot be trusted. */
+	#addFork(key: string, text: string): void {
+		const [id] = this.#findOrAddJournal(key);
 		const added = this.#query("INSERT OR IGNORE INTO forks (journal, pages) VALUES (?, ?) RETURNING journal", id, text);
 		if (added.length > 0) this.#query("UPDATE journals SET bytes = bytes + ? WHERE id = ?", Buffer.byteLength(text), id);
 	}
 
-	#drop(key: string): void {
-		for (const table of ["pages", "forks"])
-			this.#query(`DELETE FROM ${table} WHERE journal = (SELECT id FROM journals WHERE key = ?)`, key);
+	#dropJournal(key: string): void {
+		this.#query("DELETE FROM pages WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
+		this.#query("DELETE FROM forks WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
 		this.#query("DELETE FROM journals WHERE key = ?", key);
 	}
 
-	/** The id of a journal, and the number of its last batch. */
-	#journal(key: string): [id: number, seq: number] | undefined {
+	#findJournal(key: string): [id: number, lastSeq: number] | undefined {
 		return this.#query<[number, number]>("SELECT id, seq FROM journals WHERE key = ?", key)[0];
 	}
 
-	#addJournal(key: string): [id: number, seq: number] {
-		return this.#query<[number, number]>("INSERT INTO journals (key) VALUES (?) RETURNING id, seq", key)[0]!;
+	#findOrAddJournal(key: string): [id: number, lastSeq: number] {
+		return this.#findJournal(key) ?? this.#query<[number, number]>("INSERT INTO journals (key) VALUES (?) RETURNING id, seq", key)[0]!;
 	}
 
-	#query<Found>(sql: string, ...values: readonly (string | number | null)[]): Found[] {
+	#query<Row>(sql: string, ...values: readonly (string | number | null)[]): Row[] {
 		return query(this.#database, sql, ...values);
 	}
+}
+
+export function toRow({ batch, hash }: HashedBatch): BatchRow {
+	const low = batch.records.reduce((min, [exponent]) => Math.min(min, exponent), Number.MAX_SAFE_INTEGER);
+	const high = batch.records.reduce((max, record) => Math.max(max, lastExponentOf(record)), 0);
+	return { key: batch.key, seq: batch.seq, low, high, hash, sig: batch.sig, text: batchText(batch) };
+}
+
+/** The inverse of batchText(). The text is a JSON array that starts with a fixed title. */
+export function toBatch({ text, sig }: SignedText): Batch {
+	const [, key, seq, prev, time, records] = JSON.parse(text) as [string, string, number, string, number, WireRecord[]];
+	return { key, seq, prev, time, records, sig };
+}
+
+export function checksum({ text, sig }: SignedText): string {
+	return hashText(text + sig);
+}
+
+/** Whether this is the text of the batch with this key and number. */
+export function isBatchOf(text: string, key: string, seq: number): boolean {
+	return text.startsWith(`["gimps-node page","${key}",${seq},`);
+}
+
+/** Throws LedgerError if a row that was read differs from what was written. */
+export function assertIntact(row: SignedText & { readonly key: string; readonly seq: number; readonly sum: string }): void {
+	if (checksum(row) === row.sum && isBatchOf(row.text, row.key, row.seq)) return;
+	throw new LedgerError("damaged", `the database is damaged: batch ${row.seq} of ${row.key} differs from what was stored`);
 }

@@ -1,178 +1,178 @@
 // Requests of the core to the engine, with a fake engine: their answers, the state that is shown, and cancelled tests.
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { createEngineAdapter, type EngineAdapter } from "../../src/daemon/engine-adapter.ts";
-import { shareChecks } from "../../src/daemon/shared-checks.ts";
+import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
+import { SharedChecks } from "../../src/daemon/shared-checks.ts";
 import type { Input } from "../../src/node/events.ts";
 import { EngineTwin } from "../engine/engine-twin.ts";
 
-function start(engine: EngineTwin, checkEngine = new EngineTwin({ automatic: true })): { work: EngineAdapter; told: unknown[] } {
-	const told: unknown[] = [];
+function start(engine: EngineTwin, checkEngine = new EngineTwin({ automatic: true })): { adapter: EngineAdapter; inputs: unknown[] } {
+	const inputs: unknown[] = [];
 	const proof = { power: 7, bytes: 1_000, hash: "its hash" };
 	const proofs = {
 		plan: () => Promise.resolve(undefined),
-		take: () => Promise.resolve(proof),
-		drop: (hash: string) => told.push(`dropped ${hash}`),
+		addOwn: () => Promise.resolve(proof),
+		drop: (hash: string) => inputs.push(`dropped ${hash}`),
 	};
 	const options = {
 		config: { kind: "auto", search: "shared", "prove-above": 300 },
-		engine,
+		searchEngine: engine,
 		checkEngine,
 		proofs,
-		feed: (input: Input) => told.push(input),
-		onFailure: (name: string, error: Error) => told.push(`${name}: ${error.message}`),
+		feed: (input: Input) => inputs.push(input),
+		onFailure: (name: string, error: Error) => inputs.push(`${name}: ${error.message}`),
 		onResidue: () => {},
 		triedElsewhere: () => undefined,
 	} as const;
-	return { work: createEngineAdapter(options), told };
+	return { adapter: new EngineAdapter(options), inputs };
 }
 
 test("each test is answered once and counted", async () => {
-	const { work, told } = start(new EngineTwin({ automatic: true, parallel: 3 }));
-	for (const exponent of [11, 13, 23]) work.test(exponent);
+	const { adapter, inputs } = start(new EngineTwin({ automatic: true, parallel: 3 }));
+	for (const exponent of [11, 13, 23]) adapter.test(exponent);
 	await turn();
-	expect(told).toMatchObject([
+	expect(inputs).toMatchObject([
 		{ type: "tested", exponent: 11, outcome: { kind: "LL", res64: "00000000000006C8" } },
 		{ type: "tested", exponent: 13, outcome: { kind: "LL", res64: "0000000000000000" } },
 		{ type: "tested", exponent: 23 },
 	]);
-	expect(work.testsDone).toBe(3);
+	expect(adapter.testsDone).toBe(3);
 });
 
 test("a cancelled test is never answered, and can be requested again", async () => {
 	const engine = new EngineTwin();
-	const { work, told } = start(engine);
-	work.test(521);
-	work.cancel(521);
-	work.cancel(521);
-	work.test(521);
+	const { adapter, inputs } = start(engine);
+	adapter.test(521);
+	adapter.cancel(521);
+	adapter.cancel(521);
+	adapter.test(521);
 	await turn();
 	expect(engine.running).toEqual([521]);
 	engine.finish(521);
 	await turn();
-	expect(told).toMatchObject([{ type: "tested", exponent: 521, outcome: { res64: "0000000000000000" } }]);
-	work.test(607);
-	work.cancelAll();
+	expect(inputs).toMatchObject([{ type: "tested", exponent: 521, outcome: { res64: "0000000000000000" } }]);
+	adapter.test(607);
+	adapter.cancelAll();
 	await turn();
-	expect([engine.running, engine.waiting, told.length]).toEqual([[], [], 1]);
+	expect([engine.running, engine.waiting, inputs.length]).toEqual([[], [], 1]);
 });
 
 test("the proof of a test is deleted if the test is cancelled while the file is copied", async () => {
 	const engine = new EngineTwin();
-	const { work, told } = start(engine);
+	const { adapter, inputs } = start(engine);
 	const result = { exponent: 521, kind: "PRP", prime: false, res64: "A".repeat(16), shift: 1, proof: { file: "M521-7.new", power: 7 } };
 	for (const isCancelled of [false, true]) {
-		work.test(521);
+		adapter.test(521);
 		await turn();
 		engine.finish(521, result as never);
-		if (isCancelled) work.cancel(521);
+		if (isCancelled) adapter.cancel(521);
 		await turn();
 	}
-	expect(told).toMatchObject([{ type: "tested", outcome: { proof: { hash: "its hash" } } }, "dropped its hash"]);
+	expect(inputs).toMatchObject([{ type: "tested", outcome: { proof: { hash: "its hash" } } }, "dropped its hash"]);
 });
 
 test("shows the running tests with their progress and remaining time", async () => {
 	const engine = new EngineTwin();
-	const { work } = start(engine);
-	work.test(521);
+	const { adapter } = start(engine);
+	adapter.test(521);
 	await turn();
-	expect(work.testing()).toEqual([]);
+	expect(adapter.running()).toEqual([]);
 	engine.overall({ exponent: 521, stage: "TF", done: 0.1, secondsToGo: 9 });
 	// Other programs divide by this number.
-	expect(work.testing()).toMatchObject([{ iteration: 0, iterations: 521, eta: 9, stage: "TF", done: 0.1 }]);
+	expect(adapter.running()).toMatchObject([{ iteration: 0, iterations: 521, eta: 9, stage: "TF", done: 0.1 }]);
 	engine.progress(521, { iteration: 21, iterations: 521, msPerIteration: 2 });
-	expect(work.testing()).toMatchObject([{ iteration: 21, iterations: 521, ms_per_iteration: 2, eta: 1, purpose: "search" }]);
-	work.cancelAll();
-	expect(work.testing()).toEqual([]);
+	expect(adapter.running()).toMatchObject([{ iteration: 21, iterations: 521, ms_per_iteration: 2, eta: 1, purpose: "search" }]);
+	adapter.cancelAll();
+	expect(adapter.running()).toEqual([]);
 });
 
 test("an error of the engine is reported, and answers the test", async () => {
 	const engine = new EngineTwin();
-	const { work, told } = start(engine);
-	work.test(521);
+	const { adapter, inputs } = start(engine);
+	adapter.test(521);
 	await turn();
 	engine.fail(521, "no memory");
 	await turn();
-	expect(told).toEqual(["search-failed: no memory", { type: "test-failed", exponent: 521 }]);
+	expect(inputs).toEqual(["search-failed: no memory", { type: "test-failed", exponent: 521 }]);
 });
 
 test("a claimed prime is tested by the processes of the search if their tests are short, and otherwise in another one", async () => {
 	for (const secondsPerTest of [0.1, 10]) {
 		const engine = new EngineTwin({ secondsPerTest });
 		const checkEngine = new EngineTwin();
-		const { work } = start(engine, checkEngine);
-		work.test(607);
+		const { adapter } = start(engine, checkEngine);
+		adapter.test(607);
 		await turn();
-		work.check(2203);
+		adapter.check(2203);
 		await turn();
 		expect([engine.running, checkEngine.running]).toEqual(secondsPerTest < 1 ? [[607, 2203], []] : [[607], [2203]]);
 	}
 });
 
 test("a claimed prime is tested in another process if the search tests nothing", async () => {
-	const { work, told } = start(new EngineTwin());
-	work.check(2203);
-	work.check(2207);
+	const { adapter, inputs } = start(new EngineTwin());
+	adapter.check(2203);
+	adapter.check(2207);
 	await turn();
-	expect(told).toMatchObject([
+	expect(inputs).toMatchObject([
 		{ type: "verdict", exponent: 2203, verdict: "prime", outcome: { kind: "LL", res64: "0000000000000000" } },
 		{ type: "verdict", exponent: 2207, verdict: "composite", outcome: { kind: "LL" } },
 	]);
-	expect(work.testsDone).toBe(2);
+	expect(adapter.testsDone).toBe(2);
 });
 
 test("a claimed prime is not tested while the search tests the same exponent, unless that test is cancelled", async () => {
 	for (const isCancelled of [false, true]) {
 		const engine = new EngineTwin();
-		const { work, told } = start(engine);
-		work.test(2203);
+		const { adapter, inputs } = start(engine);
+		adapter.test(2203);
 		await turn();
-		work.check(2203);
+		adapter.check(2203);
 		await turn();
-		expect(told).toEqual([]);
-		if (isCancelled) work.cancel(2203);
+		expect(inputs).toEqual([]);
+		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
 		await turn();
-		expect(told.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
-		expect(work.testsDone).toBe(1);
+		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
+		expect(adapter.testsDone).toBe(1);
 	}
 });
 
 test("the search can test an exponent again, and cancel that test, while the claim that the exponent gives a prime is tested", async () => {
 	for (const isCancelled of [false, true]) {
 		const [engine, checkEngine] = [new EngineTwin({ secondsPerTest: 10 }), new EngineTwin()];
-		const { work, told } = start(engine, checkEngine);
-		work.test(2203);
+		const { adapter, inputs } = start(engine, checkEngine);
+		adapter.test(2203);
 		await turn();
-		work.check(2203);
-		work.cancel(2203);
-		work.test(2203);
+		adapter.check(2203);
+		adapter.cancel(2203);
+		adapter.test(2203);
 		await turn();
 		expect([engine.running, checkEngine.running]).toEqual([[2203], [2203]]);
-		if (isCancelled) work.cancel(2203);
+		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
 		await turn();
 		expect(engine.running).toEqual([]);
 		checkEngine.finish(2203);
 		await turn();
-		expect(told.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
+		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
 	}
 });
 
 test("a claimed prime is tested if that is fast, instead of looked up in the list", async () => {
-	const { work, told } = start(new EngineTwin());
-	for (const exponent of [2203, 2207]) work.check(exponent);
+	const { adapter, inputs } = start(new EngineTwin());
+	for (const exponent of [2203, 2207]) adapter.check(exponent);
 	await turn();
-	expect(told).toMatchObject([{ verdict: "prime" }, { verdict: "composite" }]);
-	expect(work.testsDone).toBe(2);
+	expect(inputs).toMatchObject([{ verdict: "prime" }, { verdict: "composite" }]);
+	expect(adapter.testsDone).toBe(2);
 });
 
 test("a small claimed prime is tested without the engine", async () => {
 	const engine = new EngineTwin({ automatic: false });
-	const { work, told } = start(engine, engine);
-	for (const exponent of [2, 3, 11, 13, 1277, 1279]) work.check(exponent);
+	const { adapter, inputs } = start(engine, engine);
+	for (const exponent of [2, 3, 11, 13, 1277, 1279]) adapter.check(exponent);
 	await turn();
-	expect(told.map((answer) => (answer as { verdict: string }).verdict)).toEqual([
+	expect(inputs.map((answer) => (answer as { verdict: string }).verdict)).toEqual([
 		"prime",
 		"prime",
 		"composite",
@@ -184,24 +184,24 @@ test("a small claimed prime is tested without the engine", async () => {
 });
 
 test("in a cluster one process tests all claimed primes; a node does not wait for it after the signal to stop", async () => {
-	const checks = shareChecks(new EngineTwin());
+	const checks = new SharedChecks(new EngineTwin());
 	const asked: unknown[] = [];
-	checks.ask = (check) => asked.push(check);
+	checks.sendToCluster = (check) => asked.push(check);
 	const shown: number[] = [];
 	const answer = checks.test(2207, { onOverall: ({ exponent }) => shown.push(exponent) });
 	expect([asked, shown]).toEqual([[{ type: "check", exponent: 2207 }], [2207]]);
 	const result = await new EngineTwin({ automatic: true }).test(2207);
-	checks.answered({ type: "check", exponent: 2207, result });
+	checks.onAnswer({ type: "check", exponent: 2207, result });
 	expect(await answer).toEqual(result);
 	await expect(checks.test(2213, { signal: AbortSignal.abort(new Error("too long")) })).rejects.toThrow("too long");
 });
 
 test("if the test of a claimed prime fails, that is reported, and the claim stays unverified", async () => {
 	const checkEngine = new EngineTwin();
-	const { work, told } = start(new EngineTwin(), checkEngine);
-	work.check(2207);
+	const { adapter, inputs } = start(new EngineTwin(), checkEngine);
+	adapter.check(2207);
 	await turn();
 	checkEngine.fail(2207, "no memory");
 	await turn();
-	expect(told).toEqual(["check-failed: no memory", { type: "verdict", exponent: 2207, verdict: "unverified", outcome: null }]);
+	expect(inputs).toEqual(["check-failed: no memory", { type: "verdict", exponent: 2207, verdict: "unverified", outcome: null }]);
 });

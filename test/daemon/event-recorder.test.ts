@@ -1,9 +1,8 @@
 import { expect, test, vi } from "vitest";
-import { recordEvents } from "../../src/daemon/reports/event-recorder.ts";
+import { EventRecorder } from "../../src/daemon/reports/event-recorder.ts";
 import type { Logger } from "../../src/daemon/reports/log.ts";
 import { LOG_LINES, type LogName } from "../../src/daemon/reports/log-lines.ts";
-import { seconds } from "../../src/daemon/reports/node-state.ts";
-import { SystemClock } from "../../src/daemon/system-clock.ts";
+import { SystemClock, unixSeconds } from "../../src/daemon/system-clock.ts";
 import { SharedNetwork } from "../simulation/shared-network.ts";
 
 /** Returns a recorder, and the lines that it has written to the log. */
@@ -11,7 +10,7 @@ function startRecorder(now: () => number) {
 	const lines: { readonly text: string; readonly facts: object }[] = [];
 	const write = (facts: object, text: string): void => void lines.push({ text, facts });
 	const log = { debug: write, info: write, warn: write, error: write } as unknown as Logger;
-	return { recorder: recordEvents(log, now), lines };
+	return { recorder: new EventRecorder(log, now), lines };
 }
 
 test("log lines that others can cause are limited per minute, and the number of omitted lines is logged once", () => {
@@ -66,7 +65,7 @@ test("times follow the system clock, also if it is changed after the start", () 
 	for (const set of [0, 3_600_000, -86_400_000]) {
 		const now = Date.now() + set;
 		vi.useFakeTimers({ toFake: ["Date"], now });
-		expect(Math.abs(seconds(clock.now()) - now / 1_000)).toBeLessThan(2);
+		expect(Math.abs(unixSeconds(clock.now()) - now / 1_000)).toBeLessThan(2);
 		vi.useRealTimers();
 	}
 });

@@ -34,24 +34,24 @@ async function readList(facts: readonly Fact[]): Promise<void> {
 	store.close();
 }
 
-/** The imported lists of a node. told: the exponents of which the search was given a factor. */
-function listsOf(key: string, isSettled = (_exponent: number) => false): { readonly lists: KnownLists; readonly told: number[] } {
-	const told: number[] = [];
+/** The imported lists of a node. published: the exponents of which the search was given a factor. */
+function listsOf(key: string, isResolved = (_exponent: number) => false): { readonly lists: KnownLists; readonly published: number[] } {
+	const published: number[] = [];
 	const feed = (input: Input): void =>
-		void (input.type === "factors-listed" && told.push(...input.factors.map(({ exponent }) => exponent)));
+		void (input.type === "factors-listed" && published.push(...input.factors.map(({ exponent }) => exponent)));
 	const failed = (error: Error): never => {
 		throw error;
 	};
 	const lists = new KnownLists({
 		config: { "data-dir": dataDir, from: 20_000, to: 20_050 },
 		key,
-		unwritten: () => 0,
-		isSettled,
+		unpublishedRecords: () => 0,
+		isResolved,
 		feed,
 		onFailure: failed,
 	});
 	opened.push(lists);
-	return { lists, told };
+	return { lists, published };
 }
 
 it("returns which exponents of the range to test last, how far others searched for factors, and whether residues agree", async () => {
@@ -78,14 +78,14 @@ it("gives each factor to the search once, except for exponents with a result, an
 	await readList(FACTORED.slice(0, 2));
 	const first = listsOf("A", (exponent) => exponent === 20_021);
 	await first.lists.read();
-	void first.lists.start();
-	await vi.waitFor(() => expect(first.told).toEqual([20_029]));
+	void first.lists.watch();
+	await vi.waitFor(() => expect(first.published).toEqual([20_029]));
 	await vi.waitFor(() => expect(new KnownStore(dataDir).publishedBy("A")).toBe(1));
 	first.lists.stop();
 	await readList(FACTORED);
 	const second = listsOf("A");
-	void second.lists.start();
-	await vi.waitFor(() => expect(second.told).toEqual([20_051]));
+	void second.lists.watch();
+	await vi.waitFor(() => expect(second.published).toEqual([20_051]));
 });
 
 it("never gives a false factor to the search, even if the file is damaged", async () => {
@@ -93,7 +93,7 @@ it("never gives a false factor to the search, even if the file is damaged", asyn
 	const database = new DatabaseSync(join(dataDir, "known.sqlite"));
 	database.exec("UPDATE known SET factor = '38295451' WHERE exponent = 20029");
 	database.close();
-	const { lists, told } = listsOf("A");
-	void lists.start();
-	await vi.waitFor(() => expect(told).toEqual([20_021, 20_051]));
+	const { lists, published } = listsOf("A");
+	void lists.watch();
+	await vi.waitFor(() => expect(published).toEqual([20_021, 20_051]));
 });

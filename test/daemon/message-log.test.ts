@@ -85,8 +85,8 @@ test("knows which peers were evicted and have not returned; after a reset there 
 	const { peers } = messageLog;
 	const missed = () => peers.list.filter(({ evicted }) => evicted !== null).map(({ peer }) => peer);
 	for (const peer of [2, 3, 4]) messageLog.add(ping(peer, 10));
-	for (const peer of [2, 3, 4, 5]) peers.evicted(peer, 20);
-	peers.evicted(3, null);
+	for (const peer of [2, 3, 4, 5]) peers.setEvicted(peer, 20);
+	peers.setEvicted(3, null);
 	expect(missed()).toEqual([2, 4]);
 	messageLog.clear(0);
 	expect(missed()).toEqual([]);

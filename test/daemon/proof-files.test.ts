@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Input } from "../../src/node/events.ts";
-import { openProofFiles, type ProofFiles } from "../../src/daemon/proof-files.ts";
+import { ProofFiles } from "../../src/daemon/proof-files.ts";
 import { EngineError, type ProofVerdict } from "../../src/engine/engine.ts";
 import { encodeHeader } from "../../src/engine/proof/proof-file.ts";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
@@ -33,39 +33,39 @@ const VERDICT: ProofVerdict = {
 };
 
 let folder = "";
-let told: Input[] = [];
+let inputs: Input[] = [];
 let failures: string[] = [];
 
 beforeEach(async () => {
 	folder = await mkdtemp(join(tmpdir(), "proofs-"));
-	[told, failures] = [[], []];
+	[inputs, failures] = [[], []];
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-function open(verdict: Partial<ProofVerdict> | Error = {}, diskBytes = 1e9): ProofFiles {
+function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9): ProofFiles {
 	const verifyProof = (): Promise<ProofVerdict> =>
 		verdict instanceof Error ? Promise.reject(verdict) : Promise.resolve({ ...VERDICT, ...verdict });
-	const feed = (input: Input): void => void told.push(input);
-	return openProofFiles({ folder, diskBytes, engine: { verifyProof }, feed, onFailure: ({ message }) => failures.push(message) });
+	const feed = (input: Input): void => void inputs.push(input);
+	return new ProofFiles({ folder, maxBytes, engine: { verifyProof }, feed, onFailure: ({ message }) => failures.push(message) });
 }
 
 async function made(files: ProofFiles, content = CONTENT): Promise<string> {
 	const file = join(folder, `M${EXPONENT}-1.new`);
 	await writeFile(file, content);
-	const proof = await files.take({ ...SUMMARY, file });
+	const proof = await files.addOwn({ ...SUMMARY, file });
 	return proof!.hash;
 }
 
-const answer = (): Promise<Input> => until("it answers", () => told.shift());
+const answer = (): Promise<Input> => until("it answers", () => inputs.shift());
 
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
 	expect(await made(files)).toBe(HASH);
-	files.read(1, HASH, 0);
+	files.readPiece(1, HASH, 0);
 	expect(await answer()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
-	files.read(2, HASH, PROOF_PIECE_BYTES);
+	files.readPiece(2, HASH, PROOF_PIECE_BYTES);
 	expect(await answer()).toEqual({ type: "piece-read", id: 2, bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES) });
-	files.read(3, "x".repeat(43), 0);
+	files.readPiece(3, "x".repeat(43), 0);
 	expect(await answer()).toEqual({ type: "piece-read", id: 3, bytes: "" });
 	files.drop(HASH);
 	await until("it is gone", async () => (await readdir(folder)).length === 0);
@@ -79,7 +79,7 @@ test.each<[object, Partial<ProofVerdict> | Error]>([
 ])("a received proof has the result %j", async (verdict, says) => {
 	const files = open(says);
 	for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
-		files.keep(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+		files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 	files.check(EXPONENT, HASH);
 	expect(await answer()).toEqual({ type: "proof-checked", exponent: EXPONENT, verdict });
 	expect(failures).toEqual(says instanceof Error ? [says.message] : []);
@@ -89,13 +89,13 @@ test("a received proof is sent to others if it is valid, and deleted if it is no
 	for (const refusal of [null, "it does not hold"]) {
 		const files = open({ refusal });
 		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
-			files.keep(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+			files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 		files.check(EXPONENT, HASH);
 		await answer();
 		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
 		if (refusal !== null) files.drop(HASH);
 		await until("it has one file", async () => (await readdir(folder)).length === 1);
-		files.read(1, HASH, 0);
+		files.readPiece(1, HASH, 0);
 		expect(await answer()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 	}
 });
@@ -112,18 +112,18 @@ test.each([
 	const files = open(new Error("it was checked"));
 	const hash = createHash("sha256").update(content).digest("base64url");
 	for (let at = 0; at < content.length; at += PROOF_PIECE_BYTES)
-		files.keep(hash, at, content.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+		files.storePiece(hash, at, content.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 	files.check(EXPONENT, hash);
 	expect(await answer()).toMatchObject({ verdict: { type: "false" } });
 });
 
 test("a file with another hash than expected is refused, even if it is valid; it can be fetched again", async () => {
 	const files = open();
-	files.keep(HASH, 0, "AAAA");
+	files.storePiece(HASH, 0, "AAAA");
 	files.check(EXPONENT, HASH);
 	expect(await answer()).toMatchObject({ verdict: { type: "wrong-file" } });
-	files.keep(HASH, 0, CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES));
-	files.keep(HASH, PROOF_PIECE_BYTES, CONTENT.toString("base64url", PROOF_PIECE_BYTES));
+	files.storePiece(HASH, 0, CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES));
+	files.storePiece(HASH, PROOF_PIECE_BYTES, CONTENT.toString("base64url", PROOF_PIECE_BYTES));
 	files.check(EXPONENT, HASH);
 	expect(await answer()).toMatchObject({ verdict: { type: "holds" } });
 });

@@ -5,19 +5,19 @@ const MINUTE_MS = 60_000;
 
 it("the rate of the node itself is that of the last minute", () => {
 	const rate = new SearchRate();
-	expect(rate.own(0, { tests: 0, squarings: 0 })).toEqual({ tests: 0, squarings: 0 });
+	expect(rate.ownRate(0, { tests: 0, squarings: 0 })).toEqual({ tests: 0, squarings: 0 });
 	for (let at = 0; at <= 10 * MINUTE_MS; at += 5_000) rate.sample(at, { tests: at < 5 * MINUTE_MS ? 0 : at / 500, squarings: at });
-	expect(rate.own(10 * MINUTE_MS, { tests: 1_200, squarings: 600_000 })).toEqual({ tests: 2, squarings: 1_000 });
+	expect(rate.ownRate(10 * MINUTE_MS, { tests: 1_200, squarings: 600_000 })).toEqual({ tests: 2, squarings: 1_000 });
 });
 
 it("the rate of the network is calculated from recent results of trusted keys", () => {
 	const rate = new SearchRate();
 	const now = 1_000 * MINUTE_MS;
 	const batch = { tests: 60, squarings: 6_000 };
-	rate.batch(now, { key: "known", at: now - 2_000, ...batch });
-	rate.batch(now, { key: "stranger", at: now - 1_000, ...batch });
-	rate.batch(now, { key: "known", at: now - 100 * MINUTE_MS, ...batch });
-	const counts = (key: string): boolean => key === "known";
-	expect(rate.others(now, counts)).toEqual({ tests: 1, squarings: 100 });
-	expect(rate.others(now + 10 * MINUTE_MS, counts)).toEqual({ tests: 0, squarings: 0 });
+	rate.addBatch(now, { key: "known", at: now - 2_000, ...batch });
+	rate.addBatch(now, { key: "stranger", at: now - 1_000, ...batch });
+	rate.addBatch(now, { key: "known", at: now - 100 * MINUTE_MS, ...batch });
+	const isTrusted = (key: string): boolean => key === "known";
+	expect(rate.othersRate(now, isTrusted)).toEqual({ tests: 1, squarings: 100 });
+	expect(rate.othersRate(now + 10 * MINUTE_MS, isTrusted)).toEqual({ tests: 0, squarings: 0 });
 });

@@ -50,7 +50,7 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	writeFileSync(identity, cut);
 	const keyless = start();
 	expect(await keyless.ended).toMatchObject({ code: 1 });
-	const cure = "put back a copy of it, or move it away to go on under a new key";
+	const cure = "restore it from a backup, or move it away to continue with a new key";
 	expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${cure}\n`);
 	expect(readFileSync(identity, "utf8")).toBe(cut);
 });

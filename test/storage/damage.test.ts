@@ -47,19 +47,19 @@ describe("a damaged database", () => {
 	/** Checks that a new database replaces it, contains this many of its blocks, and can be written to. */
 	async function expectNew({ key, batches }: Filled, expected: number | "some"): Promise<void> {
 		const ledger = await open();
-		const kept = expected === "some" ? (ledger.remembered.journals[0]?.seq ?? 0) : expected;
+		const kept = expected === "some" ? (ledger.restored.journals[0]?.seq ?? 0) : expected;
 		if (expected === "some") expect(kept).toBeGreaterThan(0);
 		const journals = kept === 0 ? [] : [{ key, seq: kept, hash: batches[kept - 1]!.hash }];
-		expect(ledger.remembered).toMatchObject({ journals, lease: null });
+		expect(ledger.restored).toMatchObject({ journals, lease: null });
 		expect(await batchesOf(ledger, key)).toEqual(batches.slice(0, kept).map(({ batch }) => batch));
-		const withBatches = kept === 0 ? "" : ` with the ${kept} pages that could be read`;
+		const withBatches = kept === 0 ? "" : ` with the ${kept} batches that could be read`;
 		expect(reports).toEqual([
-			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one begun${withBatches}$`)),
+			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`)),
 		]);
 		await ledger.keep({ lease: leaseOf(1), batches: batches.slice(kept) });
 		await ledger.close();
 		const again = await open();
-		expect(again.remembered).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
+		expect(again.restored).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
 		await again.close();
 		expect(reports).toHaveLength(1);
 	}
@@ -147,7 +147,7 @@ describe("a damaged database", () => {
 			VACUUM`);
 		database.close();
 		const ledger = await open();
-		expect(ledger.remembered).toMatchObject({ journals: [{ key, seq: 40 }] });
+		expect(ledger.restored).toMatchObject({ journals: [{ key, seq: 40 }] });
 		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
 		await ledger.keep({ lease: leaseOf(1) });
 		await ledger.close();
@@ -175,7 +175,7 @@ describe("a damaged database", () => {
 		await writeFile(path, bytes);
 		const ledger = await open();
 		expect(reports).toEqual([]);
-		const damage = { name: "LedgerError", code: "damaged", message: expect.stringContaining(`page 21 of ${key}`) };
+		const damage = { name: "LedgerError", code: "damaged", message: expect.stringContaining(`batch 21 of ${key}`) };
 		await expect(ledger.records(() => undefined)).rejects.toMatchObject(damage);
 		expect(await batchesOf(ledger, key, 1, 20)).toHaveLength(20);
 		await expect(batchesOf(ledger, key, 15)).rejects.toMatchObject(damage);
@@ -204,7 +204,7 @@ describe("a damaged database", () => {
 		let ledger: Ledger | undefined;
 		try {
 			ledger = await open();
-			const { journals } = ledger.remembered;
+			const { journals } = ledger.restored;
 			if ((await aside()).length > 0) {
 				const kept = journals[0]?.seq ?? 0;
 				expect(await batchesOf(ledger, key), hint).toEqual(batches.slice(0, kept).map(({ batch }) => batch));

@@ -32,7 +32,7 @@ describe("a database whose process ends", () => {
 	async function expectKept(acknowledged: readonly string[]): Promise<number> {
 		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
 		const hashes = new Map<string, string[]>();
-		for (const { key, seq } of ledger.remembered.journals) {
+		for (const { key, seq } of ledger.restored.journals) {
 			const batches = await batchesOf(ledger, key, 1, seq + 1);
 			expect(batches.map((batch) => batch.seq)).toEqual(Array.from({ length: seq }, (_, at) => at + 1));
 			hashes.set(
@@ -45,7 +45,7 @@ describe("a database whose process ends", () => {
 			expect(hashes.get(key)?.[Number(seq) - 1], line).toBe(hash);
 		}
 		await ledger.close();
-		return ledger.remembered.lease?.number ?? 0;
+		return ledger.restored.lease?.number ?? 0;
 	}
 
 	it("contains everything that it acknowledged, whenever the process was killed", async () => {
@@ -93,9 +93,9 @@ describe("a database whose process ends", () => {
 		await child.kill();
 		await expectKept(kept);
 		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
-		expect(ledger.remembered.journals[0]?.seq).toBe(kept.length);
+		expect(ledger.restored.journals[0]?.seq).toBe(kept.length);
 		// Each batch consists of a block and a prime, which are stored together or not at all.
-		expect(ledger.remembered.primes).toHaveLength(kept.length);
+		expect(ledger.restored.primes).toHaveLength(kept.length);
 		await ledger.close();
 	});
 });

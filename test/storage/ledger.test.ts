@@ -50,7 +50,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	});
 
 	it("is empty at first", async () => {
-		expect(ledger.remembered).toEqual({
+		expect(ledger.restored).toEqual({
 			journals: [],
 			lease: null,
 			primes: [],
@@ -92,7 +92,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		ledger = await reopen(ledger, folder);
 		const [, , last] = batches;
 		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(twice));
-		expect(ledger.remembered).toEqual({
+		expect(ledger.restored).toEqual({
 			journals: [{ key: maker.key, seq: 3, hash: last?.hash, bytes }],
 			forks,
 			lostKey: "",
@@ -109,10 +109,10 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await ledger.keep({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
 		ledger = await reopen(ledger, folder);
 		const changed = { lease: leaseOf(1), primes: [{ finder: 5001 }], peers: [{ address: "a:1" }], unwritten, givenUpKey: "" };
-		expect(ledger.remembered).toMatchObject(changed);
+		expect(ledger.restored).toMatchObject(changed);
 		await ledger.keep({ lease: leaseOf(2), peers: [], unwritten: [] });
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
+		expect(ledger.restored).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
 	});
 
 	it("performs all calls in order", async () => {
@@ -127,7 +127,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await Promise.all(keeps);
 		expect(resolved).toEqual(Array.from({ length: 50 }, (_, at) => at));
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered.lease).toEqual(leaseOf(49));
+		expect(ledger.restored.lease).toEqual(leaseOf(49));
 	});
 
 	it("accepts a block that it has already, and keeps the first of two blocks with the same number", async () => {
@@ -138,7 +138,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await ledger.keep({ batches: [other, first!, second!] });
 		expect(await batchesOf(ledger, maker.key)).toEqual([first!.batch, second!.batch]);
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
+		expect(ledger.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
 	});
 
 	it("refuses a batch with a block whose predecessor is missing, and nothing else", async () => {
@@ -154,8 +154,8 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(outcomes[1]).toMatchObject({ reason: { name: "LedgerError", code: "gap" } });
 		await ledger.keep({ batches: [second!, third!] });
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
-		expect(ledger.remembered.givenUpKey).toBe("kept");
+		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
+		expect(ledger.restored.givenUpKey).toBe("kept");
 	});
 
 	it("returns the wanted blocks in parts that fit into a message, each once and in order", async () => {
@@ -193,13 +193,13 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await ledger.keep({ batches: makers[0]!.batches(5) });
 		const found = await allRecords(ledger);
 		expect(found).toHaveLength(7 * (400 + 401 + 402) + 3);
-		const keyOf = (place: number) => ledger.remembered.journals[place]?.key;
+		const keyOf = (place: number) => ledger.restored.journals[place]?.key;
 		for (const [at, maker] of makers.entries()) {
 			const exponents = found.filter(([place]) => keyOf(place as number) === maker.key).map(([, exponent]) => exponent);
 			const made = batches[at]!.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent));
 			expect(exponents.slice(0, made.length)).toEqual(made);
 		}
-		const place = ledger.remembered.journals.findIndex(({ key }) => key === makers[1]!.key);
+		const place = ledger.restored.journals.findIndex(({ key }) => key === makers[1]!.key);
 		expect(found).toContainEqual([place, 67, "factor", "0000000000000000", 0]);
 		expect(found).toContainEqual([place, 279_999_999, "PRP", "FFFFFFFFFFFFFFFF", 279_999_998]);
 		expect(found).toContainEqual([place, 89, "LL", "0000000000000000", 7]);
@@ -215,13 +215,13 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		// The blocks are deleted, but the evidence against the key stays.
 		await ledger.keep({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered.journals.map(({ key }) => key)).toEqual([other.key]);
-		expect(ledger.remembered.forks).toEqual([fork]);
+		expect(ledger.restored.journals.map(({ key }) => key)).toEqual([other.key]);
+		expect(ledger.restored.forks).toEqual([fork]);
 		await ledger.keep({ dropKeys: [one.key] });
 		await ledger.keep({ batches: batches.slice(0, 1) });
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered.forks).toEqual([]);
-		expect(ledger.remembered.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
+		expect(ledger.restored.forks).toEqual([]);
+		expect(ledger.restored.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
 		expect(await batchesOf(ledger, one.key)).toEqual([batches[0]!.batch]);
 	});
 
@@ -231,8 +231,8 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await Promise.all([ledger.close(), ledger.close()]);
 		await ledger.close();
 		await kept;
-		await expect(ledger.keep({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "LedgerError", message: "the ledger is closed" });
+		await expect(ledger.keep({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "LedgerError", message: "the database is closed" });
 		ledger = await reopen(ledger, folder);
-		expect(ledger.remembered).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
+		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
 	});
 });

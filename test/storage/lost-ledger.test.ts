@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { rememberedBy } from "../../src/daemon/remembered.ts";
+import { restoreCore } from "../../src/daemon/restore.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
 import { JournalMaker } from "./journal-maker.ts";
@@ -23,7 +23,7 @@ async function needsRecovery(during: (ledger: Ledger) => Promise<void> = async (
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
 	await during(ledger);
 	await ledger.close();
-	return rememberedBy(ledger, publicKey).search!.needsRecovery;
+	return restoreCore(ledger.restored, publicKey).search!.needsRecovery;
 }
 
 it("a node that was stopped before its first block signs one at its next start", async () => {

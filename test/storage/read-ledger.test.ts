@@ -53,7 +53,7 @@ describe("a reader of a node database", () => {
 	});
 
 	it("explains if there is no database, or none that it can read", async () => {
-		expect(() => new LedgerReader(folder)).toThrow(`there is no ledger in ${folder}`);
+		expect(() => new LedgerReader(folder)).toThrow(`there is no database in ${folder}`);
 		await (await open()).close();
 		const path = join(folder, "ledger.sqlite");
 		const good = await readFile(path);

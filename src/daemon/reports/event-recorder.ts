@@ -1,166 +1,178 @@
-// Turns the core's outputs into log lines, counters and the log of messages. It observes only.
+// Observes a daemon: the driver passes each output of the core to performed(), which turns it into log lines, counters, and entries of the message log
+// that the HTTP API serves. It never influences the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
 import { sourceOf } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
-import type { Output } from "../../node/events.ts";
 import type { MessageEntry } from "../../http/contract.ts";
-import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 import { KEY_REASONS } from "../../net/handshake.ts";
+import type { Output } from "../../node/events.ts";
+import type { AnyMessage } from "../../protocol/messages/kinds.ts";
+import { unixSeconds } from "../system-clock.ts";
 import type { Logger } from "./log.ts";
 import { LOG_LINES, type LogName, shortKey } from "./log-lines.ts";
 import { count, MessageLog } from "./message-log.ts";
-import { seconds } from "./node-state.ts";
 import { SearchRate } from "./search-rate.ts";
 
-/** Fields that the log adds to each line. A fact with the same name would appear twice in the JSON object. */
-type NotOfEachLine = { readonly [Name in "level" | "time" | "node" | "msg"]?: never };
+/** For each kind of log line that peers can cause. Further lines are only counted. */
+const MAX_LINES_PER_MINUTE = 100;
+/** A host with the wrong network key gets a warning at this interval, because it may be one of the operator's own machines, set up wrongly. */
+const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
+const MAX_WRONG_KEY_HOSTS = 1_024;
 
-/** A source without the right network key is logged this often: it may be a machine of the operator that was set up wrongly. */
-const REPORT_AGAIN_AFTER_MS = 3_600_000;
-const SOURCES_MAX = 1_024;
+/** The fields of a log line, except for those that the logger adds to every line: they would appear twice in the JSON object. */
+type Facts = object & { readonly [Name in "level" | "time" | "node" | "msg"]?: never };
 
-export type EventRecorder = ReturnType<typeof recordEvents>;
+export class EventRecorder {
+	readonly messageLog = new MessageLog();
+	readonly searchRate = new SearchRate();
+	readonly #log: Logger;
+	readonly #now: () => number;
+	/** For each rate-limited kind of line: when its current minute began, and how many lines have occurred since. */
+	readonly #rateWindows = new Map<LogName, { readonly startedAt: number; lines: number }>();
+	/** When we last warned about each host with the wrong network key, oldest first. */
+	readonly #wrongKeyWarnings = new Map<string, number>();
 
-export function recordEvents(log: Logger, now: () => number) {
-	const [messageLog, searchRate] = [new MessageLog(), new SearchRate()];
-	const { counts, peers } = messageLog;
-	const limits = new LogLimits();
-	/** When each source without the right network key was last logged, oldest first. */
-	const outsiders = new Map<string, number>();
-
-	const writeLine = (name: LogName, facts: object): void => {
-		const { level, text } = LOG_LINES[name];
-		log[level](facts, text);
-	};
-	// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- facts of all names are allowed but those
-	const write = <Facts extends object>(name: LogName, facts: Facts & NotOfEachLine): void => {
-		const at = now();
-		for (const { name: of, lines } of limits.takeSuppressed(at)) writeLine("log-withheld", { of: LOG_LINES[of].text, lines });
-		if (limits.admits(at, name)) writeLine(name, facts);
-		else count(counts.log_lines_dropped, "too many of a kind");
-	};
-	const recordMessage = (at: number, whole: AnyMessage, how: Pick<MessageEntry, "received" | "peer" | "duplicate">): void => {
-		const message = summaryOf(whole);
-		const { received = false, peer, duplicate = false } = how;
-		messageLog.add({ ...message, timestamp: seconds(at), ...how });
-		if (received) write("message-received", { peer, duplicate, ...message });
-		else write("message-sent", { peer, ...message });
-	};
-	const recordEvent = (at: number, output: Extract<Output, { readonly type: "event" }>): void => {
-		const { event, facts } = output;
-		const counter = LOG_LINES[event].counts;
-		if (counter !== undefined) counts[counter]++;
-		if (event === "reset") messageLog.clear(seconds(at));
-		if (output.event === "rumour-started") messageLog.startedRumour(output.facts.msg_id);
-		if (output.event === "prime-confirmed") messageLog.confirmed({ ...output.facts, timestamp: seconds(at) });
-		if (output.event === "peer-evicted") peers.evicted(output.facts.peer, seconds(now()));
-		if (output.event === "peer-joined") peers.evicted(output.facts.peer, null);
-		if (output.event === "page-taken") {
-			const { key, written, records, squarings } = output.facts;
-			searchRate.batch(now(), { key, at: written * 1_000, tests: records, squarings });
-		}
-		write(event, facts);
-	};
-	const isDueForReport = (source: string): boolean => {
-		const at = now();
-		if (at - (outsiders.get(source) ?? Number.NEGATIVE_INFINITY) < REPORT_AGAIN_AFTER_MS) return false;
-		outsiders.delete(source);
-		outsiders.set(source, at);
-		dropOldest(outsiders, SOURCES_MAX);
-		return true;
-	};
-	return {
-		messageLog,
-		searchRate,
-		write,
-		refused: (host: string, reason: string): void => {
-			count(counts.connections_refused, reason);
-			write(KEY_REASONS.has(reason) && isDueForReport(sourceOf(host)) ? "outsider-refused" : "connection-refused", { host, reason });
-		},
-		performed: (output: Output, at: number): void => {
-			switch (output.type) {
-				case "record":
-					return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: seconds(at) });
-				case "send":
-					return output.to.forEach(({ peer }) => recordMessage(at, output.message, { peer }));
-				case "message-received": {
-					const { message, duplicate } = output;
-					return recordMessage(at, message, { received: true, peer: message.msg_forwarder, ...(duplicate && { duplicate }) });
-				}
-				case "dropped":
-					return count(counts.messages_dropped, output.msg_type);
-				case "trust":
-					counts.links_opened++;
-					return;
-				case "fault": {
-					const { peer, fault } = output;
-					count(counts.faults, fault.code);
-					const { hint: _hint, ...facts } = fault;
-					const error = Object.values(facts).join(" ");
-					return messageLog.add({ error, timestamp: seconds(now()), received: true, ...(peer === null ? {} : { peer }) });
-				}
-				case "event":
-					return recordEvent(at, output);
-				default:
-					return;
-			}
-		},
-	};
-}
-
-const LINES_EACH_MINUTE = 100;
-const MINUTE_MS = 60_000;
-
-/** Limits the lines that peers can cause to LINES_EACH_MINUTE of a kind, followed by one line with the number of the others. */
-class LogLimits {
-	readonly #minutes = new Map<LogName, { readonly beganAt: number; lines: number }>();
-
-	admits(now: number, name: LogName): boolean {
-		if (LOG_LINES[name].isRateLimited !== true) return true;
-		const minute = this.#minutes.get(name) ?? { beganAt: now, lines: 0 };
-		this.#minutes.set(name, minute);
-		return ++minute.lines <= LINES_EACH_MINUTE;
+	constructor(log: Logger, now: () => number) {
+		this.#log = log;
+		this.#now = now;
 	}
 
-	/** Numbers of suppressed lines in past minutes. Each is returned once. */
-	takeSuppressed(now: number): { readonly name: LogName; readonly lines: number }[] {
-		const passed = [...this.#minutes].filter(([, { beganAt }]) => now - beganAt >= MINUTE_MS);
-		for (const [name] of passed) this.#minutes.delete(name);
-		return passed.flatMap(([name, { lines }]) => (lines > LINES_EACH_MINUTE ? { name, lines: lines - LINES_EACH_MINUTE } : []));
+	/** `at` is the time on the daemon's clock at which the driver began to perform the output. */
+	performed(output: Output, at: number): void {
+		const { messageLog } = this;
+		switch (output.type) {
+			case "message-received": {
+				const { message, duplicate } = output;
+				const summary = summarize(message);
+				const peer = message.msg_forwarder;
+				messageLog.add({ ...summary, timestamp: unixSeconds(at), received: true, peer, ...(duplicate && { duplicate }) });
+				return this.write("message-received", { peer, duplicate, ...summary });
+			}
+			case "send": {
+				const summary = summarize(output.message);
+				for (const { peer } of output.to) {
+					messageLog.add({ ...summary, timestamp: unixSeconds(at), peer });
+					this.write("message-sent", { peer, ...summary });
+				}
+				return;
+			}
+			// The node has accepted a prime.
+			case "record":
+				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
+			case "dropped":
+				return count(messageLog.counts.messages_dropped, output.msg_type);
+			// The peer on a new link has identified itself.
+			case "trust":
+				messageLog.counts.links_opened++;
+				return;
+			case "fault":
+				return this.#recordViolation(output.peer, output.fault);
+			case "event":
+				return this.#recordEvent(output, unixSeconds(at));
+			default:
+				return;
+		}
+	}
+
+	/** Writes a line from LOG_LINES to the log, unless its rate limit is exceeded. */
+	// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- without it an object literal could have no other fields
+	write<Fields extends object>(name: LogName, facts: Fields & Facts): void {
+		const now = this.#now();
+		for (const [limitedName, { startedAt, lines }] of this.#rateWindows) {
+			if (now - startedAt < 60_000) continue;
+			this.#rateWindows.delete(limitedName);
+			const withheld = lines - MAX_LINES_PER_MINUTE;
+			if (withheld > 0) this.#log.warn({ of: LOG_LINES[limitedName].text, lines: withheld }, LOG_LINES["log-withheld"].text);
+		}
+		const { level, text, isRateLimited } = LOG_LINES[name];
+		if (isRateLimited) {
+			const window = this.#rateWindows.get(name) ?? { startedAt: now, lines: 0 };
+			this.#rateWindows.set(name, window);
+			window.lines++;
+			if (window.lines > MAX_LINES_PER_MINUTE) return count(this.messageLog.counts.log_lines_dropped, "too many of a kind");
+		}
+		this.#log[level]<object>(facts, text);
+	}
+
+	onConnectionRefused(host: string, reason: string): void {
+		count(this.messageLog.counts.connections_refused, reason);
+		const source = sourceOf(host);
+		const warnedAt = this.#wrongKeyWarnings.get(source) ?? Number.NEGATIVE_INFINITY;
+		const shouldWarn = KEY_REASONS.has(reason) && this.#now() - warnedAt >= WRONG_KEY_WARNING_INTERVAL_MS;
+		this.write(shouldWarn ? "outsider-refused" : "connection-refused", { host, reason });
+		if (!shouldWarn) return;
+		this.#wrongKeyWarnings.delete(source);
+		this.#wrongKeyWarnings.set(source, this.#now());
+		dropOldest(this.#wrongKeyWarnings, MAX_WRONG_KEY_HOSTS);
+	}
+
+	/** A connection has ended in the middle of a line. `hint` is given if that looks like a mistake in somebody's own node; only then is it reported. */
+	onMissingNewline(address: string, hint: string | undefined): void {
+		if (hint === undefined) return;
+		this.#recordViolation(null, { code: "no-newline" });
+		this.write("first-fault", { peer: null, address, code: "no-newline", hint });
+	}
+
+	#recordViolation(peer: number | null, { hint: _hint, ...details }: { readonly code: string; readonly hint?: unknown }): void {
+		count(this.messageLog.counts.faults, details.code);
+		const error = Object.values(details).join(" ");
+		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
+	}
+
+	/** Each event of the core is a log line. Some also change what the HTTP API reports. */
+	#recordEvent(output: Extract<Output, { readonly type: "event" }>, timestamp: number): void {
+		const { messageLog } = this;
+		const { counter } = LOG_LINES[output.event];
+		if (counter !== undefined) messageLog.counts[counter]++;
+		if (output.event === "reset") messageLog.clear(timestamp);
+		if (output.event === "rumour-started") messageLog.startedRumour(output.facts.msg_id);
+		if (output.event === "prime-confirmed") messageLog.confirmed({ ...output.facts, timestamp });
+		if (output.event === "peer-evicted") messageLog.peers.setEvicted(output.facts.peer, timestamp);
+		if (output.event === "peer-joined") messageLog.peers.setEvicted(output.facts.peer, null);
+		if (output.event === "page-taken") {
+			const { key, written, records, squarings } = output.facts;
+			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000, tests: records, squarings });
+		}
+		this.write(output.event, output.facts);
 	}
 }
 
 type MessageSummary = Omit<MessageEntry, "timestamp" | "received" | "peer" | "duplicate">;
 
-/** A message as the page shows it: complete if it belongs to the base protocol, otherwise with a summary of its data. */
-function summaryOf(message: AnyMessage): MessageSummary {
+/** Messages of the base protocol are logged as they are. The data of other messages can be large, so a short description replaces it. */
+function summarize(message: AnyMessage): MessageSummary {
 	const about = aboutOf(message);
 	return about === undefined ? (message as MessageSummary) : { ...message, data: null, about };
 }
 
-/** What a message of the shared search is about, in words; undefined for the base protocol. */
+/** Describes a message's data for the page and the log; undefined for the base protocol. docs/EXTENSIONS.md explains these messages. */
 function aboutOf(message: AnyMessage): string | undefined {
 	switch (message.msg_type) {
 		case "LEASE":
-			return firstOf(message.data, ({ key, cells, seconds: lasts }) => {
-				return `${shortKey(key)} holds ${plural(cells.length, "cell")} from ${cells[0] ?? "none"} for ${lasts} s`;
-			});
+			return describeList(
+				message.data,
+				({ key, cells, seconds }) => `${shortKey(key)} holds ${plural(cells.length, "block")} from ${cells[0] ?? "none"} for ${seconds} s`,
+			);
 		case "HAVE": {
 			const { heads, forks } = message.data;
-			const [first, ...others] = heads;
-			const named = first === undefined ? "" : `: ${shortKey(first[0])} to ${first[1]}${others.length > 0 ? " ..." : ""}`;
-			return `${plural(heads.length, "journal")}${named}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
+			const firstHead = heads[0] === undefined ? "" : `: ${shortKey(heads[0][0])} to ${heads[0][1]}`;
+			return `${plural(heads.length, "journal")}${firstHead}${heads.length > 1 ? " ..." : ""}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
 		}
 		case "WANT":
-			return firstOf(message.data, ([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`);
+			return describeList(
+				message.data,
+				([key, from, batches]) => `${plural(batches, "batch", "batches")} of ${shortKey(key)} from ${from}`,
+			);
 		case "RESULT":
-			return firstOf(message.data, ({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`);
+			return describeList(message.data, ({ key, seq, records }) => `${shortKey(key)} batch ${seq}, ${plural(records.length, "record")}`);
 		case "KEY":
 			return `key ${shortKey(message.data.key)}`;
 		case "PROOF":
 			return "signature";
 		case "PIECE": {
 			const { hash, at, bytes } = message.data;
-			return `${bytes === undefined ? "asks for" : bytes === "" ? "has no" : "a piece of"} proof ${shortKey(hash)} from byte ${at}`;
+			const piece = `proof ${shortKey(hash)} from byte ${at}`;
+			if (bytes === undefined) return `asks for ${piece}`;
+			return bytes === "" ? `has no ${piece}` : `a piece of ${piece}`;
 		}
 		default:
 			return undefined;
@@ -168,11 +180,11 @@ function aboutOf(message: AnyMessage): string | undefined {
 }
 
 /** Describes the first item of a list, and counts the others. */
-function firstOf<Item>([first, ...others]: readonly Item[], describe: (item: Item) => string): string {
-	if (first === undefined) return "nothing";
-	return others.length > 0 ? `${describe(first)}, and ${others.length} more` : describe(first);
+function describeList<Item>(items: readonly Item[], describe: (item: Item) => string): string {
+	if (items[0] === undefined) return "nothing";
+	return items.length > 1 ? `${describe(items[0])}, and ${items.length - 1} more` : describe(items[0]);
 }
 
-function plural(many: number, one: string): string {
-	return `${many} ${one}${many === 1 ? "" : "s"}`;
+function plural(number: number, singular: string, pluralForm = `${singular}s`): string {
+	return `${number} ${number === 1 ? singular : pluralForm}`;
 }

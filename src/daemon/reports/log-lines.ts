@@ -1,37 +1,40 @@
-// All log lines in one table, by the name of the event: the text that programs rely on, and the sentence shown on a terminal.
+// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on which programs rely, and a sentence for the terminal.
+// The fixed texts use some older words: page (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test broadcast),
+// settled (resolved), keep (store), table (the DHT), known (trusted).
 import type { NodeEventName } from "../../protocol/events.ts";
 import type { SharedEventName } from "../../search/shared/events.ts";
 import type { PlainCounter } from "./message-log.ts";
 
-/** The subject of a sentence, which gives its colour. */
+/** Selects the colour of a sentence on the terminal. */
 export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet";
 
 interface LogLine {
 	readonly level: "debug" | "info" | "warn" | "error";
-	/** The field `msg`: stable, and documented in docs/LOGS.md. Derived from the name unless the table gives another. */
+	/** The field `msg`: stable, and documented in docs/LOGS.md. By default it is the event's name with spaces for hyphens. */
 	readonly text: string;
 	/**
 	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s". {peer} is replaced by the field of that name; a part in
-	 * [brackets] is left out if its field is missing.
+	 * [brackets] is left out if its field is missing. A function builds such a template, and can read the line's fields with `fact`.
 	 */
 	readonly sentence: string | ((fact: (field: string) => string) => string);
-	/** If it differs from that of the level. */
+	/** By default the colour follows from the level. */
 	readonly tone?: Tone;
-	/** Peers can cause it at any rate, so only some a minute are logged. Lines of level debug are never suppressed. */
+	/** Peers can cause this line at any rate, so event-recorder.ts limits it. */
 	readonly isRateLimited?: true;
-	readonly counts?: PlainCounter;
+	/** The counter of /metrics that this event increments. */
+	readonly counter?: PlainCounter;
 }
 
-type Table = Readonly<Record<string, Omit<LogLine, "level" | "text"> & Partial<Pick<LogLine, "text">>>>;
+type Rows = Readonly<Record<string, Omit<LogLine, "level" | "text"> & Partial<Pick<LogLine, "text">>>>;
 
-function ofLevel<Lines extends Table>(level: LogLine["level"], lines: Lines): Readonly<Record<keyof Lines, LogLine>> {
+function withLevel<Lines extends Rows>(level: LogLine["level"], lines: Lines): Readonly<Record<keyof Lines, LogLine>> {
 	const all = Object.entries(lines).map(([name, line]) => [name, { text: name.replaceAll("-", " "), ...line, level }]);
 	return Object.fromEntries(all) as Readonly<Record<keyof Lines, LogLine>>;
 }
 
 export const LOG_LINES = {
 	// Every message, dial and claim
-	...ofLevel("debug", {
+	...withLevel("debug", {
 		"message-received": {
 			sentence: (fact) => `received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
 		},
@@ -40,16 +43,16 @@ export const LOG_LINES = {
 		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
 		kernels: { sentence: "uses the kernels {kernels}" },
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
-		// Released, but never written any more: there is room for every claim, because the list of known primes refutes most of them at once.
+		// No longer written. It stays because earlier releases documented it.
 		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 of {originator}" },
 		"unknown-type": { text: "unknown message type", sentence: "ignored a message of unknown type from {peer}: {msg_type}" },
 		"key-proved": { sentence: "verified that {peer} has the key {key}" },
 		"run-taken": { sentence: "reserved {exponents} exponents from {from} to {to}" },
-		"page-written": { counts: "pages_written", sentence: "signed batch {seq} of its log, with {records} results" },
-		"page-taken": { counts: "pages_taken", sentence: "stored batch {seq} of the log of key {key}, with {records} results" },
+		"page-written": { counter: "pages_written", sentence: "signed batch {seq} of its journal, with {records} results" },
+		"page-taken": { counter: "pages_taken", sentence: "stored batch {seq} of key {key}, with {records} results" },
 	}),
 	// The node's state changed
-	...ofLevel("info", {
+	...withLevel("info", {
 		listening: { tone: "news", sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]' },
 		"rumour-started": { sentence: "started a test broadcast" },
 		searching: { sentence: "searches above 2^{above}[, now 2^{exponent} - 1]: {tests_done} tests done" },
@@ -64,13 +67,13 @@ export const LOG_LINES = {
 		"peer-joined": { isRateLimited: true, tone: "peer", sentence: "met {peer}" },
 		"peer-evicted": {
 			isRateLimited: true,
-			counts: "evictions",
+			counter: "evictions",
 			tone: "gone",
 			sentence: (fact) => `evicted {peer}: silent for ${Math.round(Number(fact("silent_seconds")))} s`,
 		},
 		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}" },
-		"prime-found": { counts: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
-		"prime-confirmed": { counts: "primes_confirmed", sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]" },
+		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
+		"prime-confirmed": { counter: "primes_confirmed", sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]" },
 		"largest-prime": { tone: "news", sentence: "learned of 2^{exponent} - 1, found by {originator}" },
 		"finder-settled": { isRateLimited: true, tone: "news", sentence: "credited {originator} with 2^{exponent} - 1" },
 		"claim-unverified": { isRateLimited: true, tone: "warn", sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}" },
@@ -84,36 +87,32 @@ export const LOG_LINES = {
 		},
 		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
 		"residue-confirmed": { text: "residue as others have it", tone: "news", sentence: "confirmed the result for 2^{exponent} - 1" },
-		"journal-recovered": { tone: "news", sentence: "recovered its log up to batch {seq} from its peers" },
+		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
 		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
 		relaying: { tone: "peer", sentence: "relays messages between nodes that cannot connect to each other: {hint}" },
 	}),
 	// A peer violated the protocol, or the operator should act
-	...ofLevel("warn", {
+	...withLevel("warn", {
 		"first-fault": {
 			text: "fault",
 			isRateLimited: true,
 			sentence: (fact) => `received something invalid from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
 		},
 		banned: { isRateLimited: true, sentence: "banned {host} for {minutes} min" },
-		"claim-refuted": { isRateLimited: true, counts: "claims_refuted", sentence: "refuted {originator}: 2^{exponent} - 1 is not prime" },
+		"claim-refuted": { isRateLimited: true, counter: "claims_refuted", sentence: "refuted {originator}: 2^{exponent} - 1 is not prime" },
 		"outsider-refused": { text: "not of this network", isRateLimited: true, sentence: "refused {host} of another network: {reason}" },
 		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
 		"table-missed": { text: "table unreachable", sentence: "finds no other nodes, because no DHT bootstrap node answers" },
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
 		"own-id-met": { isRateLimited: true, sentence: "found its own id at {address}: itself, or a node that needs another --id" },
 		"residue-contradicted": { text: "residue others have is different", sentence: "disagrees with others about 2^{exponent} - 1" },
-		disputed: { isRateLimited: true, counts: "disputes", sentence: "found different results for 2^{exponent} - 1, to be tested again" },
-		"page-refused": {
-			isRateLimited: true,
-			counts: "pages_refused",
-			sentence: "refused batch {seq} of the log of key {key}, sent by {peer}",
-		},
+		disputed: { isRateLimited: true, counter: "disputes", sentence: "found different results for 2^{exponent} - 1, to be tested again" },
+		"page-refused": { isRateLimited: true, counter: "pages_refused", sentence: "refused batch {seq} of key {key}, sent by {peer}" },
 		"factor-refused": { isRateLimited: true, sentence: "refused a false factor of 2^{exponent} - 1 from key {key}" },
 		"proof-refused": { isRateLimited: true, sentence: "refused a false proof for 2^{exponent} - 1 from key {key}" },
 		"key-wrong": { isRateLimited: true, sentence: "no longer trusts the key {key}: {fault}[ for 2^{exponent} - 1]" },
-		"key-forked": { isRateLimited: true, sentence: "no longer trusts the key {key}: it signed two versions of its log" },
+		"key-forked": { isRateLimited: true, sentence: "no longer trusts the key {key}: it signed two versions of its journal" },
 		ledger: { sentence: "reports about its database: {ledger}" },
 		"proof-failed": { sentence: "could not store or check a proof: {reason}" },
 		engine: { sentence: "reports about its computations: {engine}" },
@@ -121,7 +120,7 @@ export const LOG_LINES = {
 		"log-withheld": { text: "lines withheld", sentence: 'left out {lines} more lines "{of}"' },
 	}),
 	// Something failed here
-	...ofLevel("error", {
+	...withLevel("error", {
 		"search-failed": { sentence: "had an error in its search: {err}" },
 		"check-failed": { sentence: "had an error in a check: {err}" },
 		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
@@ -132,9 +131,7 @@ export const LOG_LINES = {
 
 export type LogName = keyof typeof LOG_LINES;
 
-/** Enough characters to distinguish keys. */
-const KEY_CHARACTERS = 8;
-
+/** Eight characters are enough for users to tell keys apart. */
 export function shortKey(key: string): string {
-	return key.slice(0, KEY_CHARACTERS);
+	return key.slice(0, 8);
 }

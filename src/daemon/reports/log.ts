@@ -11,53 +11,48 @@ export type { Logger };
 
 export type DaemonLog = ReturnType<typeof openLog>;
 
-/** show: converts a line of JSON to the line that is written; both without the line break. */
-export function openLog(options: {
+interface LogOptions {
 	readonly node: number;
 	readonly level: string;
+	/** Converts a JSON line into the sentence for a terminal, both without the line break. */
 	readonly show?: ((line: string) => string) | undefined;
-}) {
-	const { show } = options;
-	let { node } = options;
-	let lost = 0;
-	let reported = 0;
-	const reportLost = (): void => {
-		const lines = lost - reported;
-		reported = lost;
+}
+
+export function openLog({ node, level, show }: LogOptions) {
+	let nodeId = node;
+	let linesLost = 0;
+	let linesReported = 0;
+	const reportLostLines = (): void => {
+		const lines = linesLost - linesReported;
+		linesReported = linesLost;
 		if (lines > 0) log.warn({ lines }, LOG_LINES["log-lost"].text);
 	};
-	const { write, end } = openOutput(() => lost++, reportLost);
-	const log = createLogger({ level: options.level, node: () => node }, (line) =>
-		write(show === undefined ? line : `${show(line.trimEnd())}\n`),
+	const output = openOutput(() => linesLost++, reportLostLines);
+	const log: Logger = pino(
+		{
+			level,
+			base: {},
+			mixin: () => ({ node: nodeId }),
+			timestamp: pino.stdTimeFunctions.isoTime,
+			formatters: { level: (label) => ({ level: label }) },
+		},
+		{ write: (line) => output.write(show === undefined ? line : `${show(line.trimEnd())}\n`) },
 	);
 	return {
 		log,
 		/** Lines that were dropped because stdout was not read, or the disk was full. */
-		linesLost: () => lost,
-		rename: (id: number): void => void (node = id),
+		linesLost: () => linesLost,
+		/** With --join the id is derived from the node's key, which is read after the log is opened. */
+		setNodeId: (id: number): void => void (nodeId = id),
 		/** Writes the buffered lines, unless stdout is not read. Must be the last call. */
-		end,
+		end: output.end,
 	};
 }
 
-/** write: called with each line, including its line break. */
-function createLogger({ level, node }: { readonly level: string; readonly node: () => number }, write: (line: string) => void): Logger {
-	return pino(
-		{
-			level,
-			base: {},
-			mixin: () => ({ node: node() }),
-			timestamp: pino.stdTimeFunctions.isoTime,
-			formatters: { level: (label) => ({ level: label }) },
-		},
-		{ write },
-	);
-}
-
-/** Limit for buffered lines: some seconds of a busy node's log at level debug. */
-const UNWRITTEN_BYTES = 8 * 2 ** 20;
-/** When the process ends, a reader has this long to take the rest. */
-const READ_REST_MS = 500;
+/** A few seconds of a busy node's log at level debug. */
+const MAX_BUFFERED_BYTES = 8 * 2 ** 20;
+/** When the process ends, the reader of a pipe has this long to read the rest. */
+const FINAL_FLUSH_TIMEOUT_MS = 500;
 const STDOUT = 1;
 
 interface Output {
@@ -67,38 +62,38 @@ interface Output {
 }
 
 /**
- * Writes the log to stdout: a terminal, pipe or file. A reader that stops reading neither blocks the node nor keeps it from ending (except a pipe on Windows, to which Node writes synchronously). It costs a bounded
- * amount of memory; further lines are dropped and counted. onRecovered: called when all buffered lines are written.
+ * Opens stdout, which may be a pipe, a terminal or a file. A reader that stops reading must not block the node: lines are buffered up to a limit, and then
+ * dropped. (A pipe on Windows does block, because Node writes to it synchronously.) `onRecovered` is called when lines can be written again.
  */
 function openOutput(onLost: () => void, onRecovered: () => void): Output {
 	const stats = fstatSync(STDOUT);
-	// On a Windows terminal only Node's own stream writes letters other than a to z correctly.
-	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32")) return pipe(onLost, onRecovered);
-	if (isatty(STDOUT)) return terminal(onLost, onRecovered);
+	// On a Windows terminal only process.stdout prints non-ASCII characters correctly.
+	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32")) return openPipe(onLost, onRecovered);
+	if (isatty(STDOUT)) return openTerminal(onLost, onRecovered);
 	return { write: lineWriter(STDOUT, { onLost, onRecovered }), end: () => Promise.resolve() };
 }
 
-/** Pipes are written by the event loop, since a thread that waits for the reader would keep the process from ending. */
-function pipe(onLost: () => void, onRecovered: () => void): Output {
+/** Uses process.stdout, which writes from the event loop. A background thread that waits for the reader would keep the process from exiting. */
+function openPipe(onLost: () => void, onRecovered: () => void): Output {
 	const { stdout } = process;
 	stdout.on("error", unlessNobodyReads).on("drain", onRecovered);
 	return {
 		write: (line) => {
-			if (stdout.writableLength > UNWRITTEN_BYTES || !stdout.writable) onLost();
+			if (stdout.writableLength > MAX_BUFFERED_BYTES || !stdout.writable) onLost();
 			else stdout.write(line);
 		},
 		end: () =>
 			new Promise((resolve) => {
-				setTimeout(resolve, READ_REST_MS);
+				setTimeout(resolve, FINAL_FLUSH_TIMEOUT_MS);
 				if (stdout.writable) stdout.write("", () => resolve());
 				else resolve();
 			}),
 	};
 }
 
-/** Ctrl-S stops the output, not the node. */
-function terminal(onLost: () => void, onRecovered: () => void): Output {
-	const destination = pino.destination({ dest: STDOUT, sync: false, maxLength: UNWRITTEN_BYTES });
+/** Writes asynchronously, so that Ctrl-S stops only the output and not the node. */
+function openTerminal(onLost: () => void, onRecovered: () => void): Output {
+	const destination = pino.destination({ dest: STDOUT, sync: false, maxLength: MAX_BUFFERED_BYTES });
 	// Fails if stdout is closed: then there is nothing to write.
 	const flush = (): void => attempt(() => destination.flushSync(), undefined);
 	destination.on("error", unlessNobodyReads).on("drop", onLost).on("drain", onRecovered);

@@ -1,54 +1,43 @@
-// The latest messages, the nodes that sent them, the latest primes, and counters: what GET /state, /message_log and /finds report. GET /state lists the primes
-// that this node accepted and confirmed; GET /finds tells how the announcement of each prime travelled. Its memory is bounded.
-import {
-	type Confirmation,
-	countersAtStart,
-	type Discovery,
-	type LogEntry,
-	type MessageEntry,
-	type NodeCounters,
-	type SeenFinds,
-} from "../../http/contract.ts";
+// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET /message_log and /events), the primes that it accepted and
+// the nodes that it met (GET /state), the messages that announced each prime (GET /finds), and its counters (GET /metrics). event-recorder.ts fills it.
+import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../../http/contract.ts";
+import { countersAtStart } from "../../http/contract.ts";
 import { Finds, RUMOUR } from "../../http/finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 
-/** The latest messages that GET /message_log gives ... */
-const ENTRIES_MAX = 200;
-/** ... and before them the latest PRIMEs, which frequent messages must not displace. */
-const OLDER_PRIMES_MAX = 50;
-/** The latest accepted primes, and the latest confirmed ones, that GET /state gives. */
-const STATE_PRIMES_MAX = 64;
-/** The id by which #spread knows this node. */
+const MAX_ENTRIES = 200;
+/** PRIME messages are rare and interesting, so this many stay in the log after newer entries have displaced them. */
+const MAX_OLDER_PRIMES = 50;
+const MAX_LISTED_PRIMES = 64;
+/** A test broadcast needs to be remembered only until its copies are sent. */
+const MAX_OWN_BROADCASTS = 8;
+/** `Finds` stores reports by node id. Here it has only those of this node, so any id will do. */
 const SELF = 0;
-/** Test broadcasts of this node that may still wait to be sent. */
-const BROADCASTS_MAX = 8;
 
+/** The names of the counters that have no label. */
 export type PlainCounter = { [Name in keyof NodeCounters]: NodeCounters[Name] extends number ? Name : never }[keyof NodeCounters];
 
 export class MessageLog {
 	/** Oldest first. */
 	readonly #latest: LogEntry[] = [];
-	/** The PRIME messages before them. */
+	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
 	/** The two parts of lastEntryId. */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
 	readonly #listeners = new Set<(entry: LogEntry) => void>();
-	/** Unix seconds; null: never. */
+	/** When the node was last reset, in Unix seconds. */
 	resetAt: number | null = null;
 	readonly peers = new PeerHistory();
 	/** The primes that this node has accepted, each with its finder. */
 	readonly acceptedPrimes: Discovery[] = [];
 	/** Those primes of other nodes that a test of this node confirmed. */
 	readonly confirmedPrimes: Confirmation[] = [];
-	/**
-	 * How each prime and each test broadcast spread, for GET /finds: the messages about it, and as `agreed` the time at which this node accepted the prime.
-	 * Revisions begin with the time, so that they are higher than in earlier runs.
-	 */
-	readonly #spread = new Finds(Date.now());
-	/** The msg_ids of this node's latest test broadcasts. */
-	readonly #broadcasts: number[] = [];
-	/** Counters that other components have stay 0 here; node-state.ts adds them. */
+	/** For GET /finds. Its revisions start at the current time, so that they are higher than those of earlier runs. */
+	readonly #finds = new Finds(Date.now());
+	/** The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has started to watch them spread. */
+	readonly #ownBroadcastIds: number[] = [];
+	/** Some things are counted by other components, such as bytes by the transport. Those stay 0 here, and node-state.ts fills them in. */
 	readonly counts = countersAtStart();
 
 	add(entry: LogEntry): void {
@@ -57,34 +46,34 @@ export class MessageLog {
 			count(entry.received === true ? this.counts.messages_received : this.counts.messages_sent, entry.msg_type);
 			if (entry.duplicate === true) this.counts.duplicates++;
 		}
-		if (isPrimeMessage(entry)) this.#addToSpread(entry);
-		const displaced = addTo(this.#latest, entry, ENTRIES_MAX);
-		if (displaced !== undefined && isPrimeMessage(displaced)) addTo(this.#olderPrimes, displaced, OLDER_PRIMES_MAX);
+		if (isPrimeMessage(entry)) this.#addToFinds(entry);
+		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
+		if (displaced !== undefined && isPrimeMessage(displaced)) pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
 		this.#sequence++;
 		for (const listener of this.#listeners) listener(entry);
 	}
 
-	/** A later record of the same exponent corrects its finder. */
+	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
 	discovered(discovery: Discovery): void {
 		const { exponent, finder, timestamp } = discovery;
-		this.#spread.add(SELF, { exponent, finder, agreed: timestamp });
-		const place = this.acceptedPrimes.findIndex((known) => known.exponent === exponent);
-		if (place < 0) addTo(this.acceptedPrimes, discovery, STATE_PRIMES_MAX);
-		else this.acceptedPrimes[place] = { ...discovery, timestamp: this.acceptedPrimes[place]!.timestamp };
+		this.#finds.add(SELF, { exponent, finder, agreed: timestamp });
+		const index = this.acceptedPrimes.findIndex((known) => known.exponent === exponent);
+		if (index < 0) pushBounded(this.acceptedPrimes, discovery, MAX_LISTED_PRIMES);
+		else this.acceptedPrimes[index] = { ...discovery, timestamp: this.acceptedPrimes[index]!.timestamp };
 	}
 
+	/** A test of this node has confirmed another node's prime. */
 	confirmed(confirmation: Confirmation): void {
 		const { exponent, finder, timestamp } = confirmation;
-		this.#spread.add(SELF, { exponent, finder, agreed: timestamp, tested: true });
-		addTo(this.confirmedPrimes, confirmation, STATE_PRIMES_MAX);
+		this.#finds.add(SELF, { exponent, finder, agreed: timestamp, tested: true });
+		pushBounded(this.confirmedPrimes, confirmation, MAX_LISTED_PRIMES);
 	}
 
-	/** The PRIME with this msg_id is a test broadcast, which shows how messages spread. */
 	startedRumour(msg_id: number): void {
-		addTo(this.#broadcasts, msg_id, BROADCASTS_MAX);
+		pushBounded(this.#ownBroadcastIds, msg_id, MAX_OWN_BROADCASTS);
 	}
 
-	/** For POST /reset: forgets messages, primes and evictions. Counters, and how primes spread, stay. */
+	/** For POST /reset: forgets messages, primes and evictions. The counters and the data for GET /finds stay. */
 	clear(timestamp: number): void {
 		this.resetAt = timestamp;
 		this.peers.forgetEvictions();
@@ -103,20 +92,21 @@ export class MessageLog {
 	}
 
 	finds(after: number): SeenFinds {
-		const changed = this.#spread.reportsOf(SELF, after);
+		const changed = this.#finds.reportsOf(SELF, after);
 		return {
-			revision: this.#spread.revision,
+			revision: this.#finds.revision,
 			finds: changed.filter(({ exponent }) => exponent !== RUMOUR),
 			rumours: changed.filter(({ exponent }) => exponent === RUMOUR),
 		};
 	}
 
-	#addToSpread(entry: MessageEntry): void {
+	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
-		// Other people's programs may announce 0 or 1. RUMOUR is 2, the exponent that marks a test broadcast.
+		// Faulty nodes may announce 0 or 1. RUMOUR is 2, the lowest valid exponent, which test broadcasts use.
 		if (exponent === null || exponent < RUMOUR) return;
-		const isStart = exponent === RUMOUR && received !== true && this.#broadcasts.includes(msg_id);
-		this.#spread.add(SELF, { exponent, agreed: isStart ? timestamp : null, messages: [entry] });
+		// For a test broadcast that this node started, `agreed` is the time of its start.
+		const isStart = exponent === RUMOUR && received !== true && this.#ownBroadcastIds.includes(msg_id);
+		this.#finds.add(SELF, { exponent, agreed: isStart ? timestamp : null, messages: [entry] });
 	}
 
 	onEntry(listener: (entry: LogEntry) => void): () => void {
@@ -130,9 +120,9 @@ function isPrimeMessage(entry: LogEntry): entry is MessageEntry {
 }
 
 /** Adds an item to a list of limited length. Returns the oldest item if it was removed for that. */
-function addTo<Item>(list: Item[], item: Item, most: number): Item | undefined {
+function pushBounded<Item>(list: Item[], item: Item, maxLength: number): Item | undefined {
 	list.push(item);
-	return list.length > most ? list.shift() : undefined;
+	return list.length > maxLength ? list.shift() : undefined;
 }
 
 export function count(record: Record<string, number>, key: string): void {

@@ -1,47 +1,49 @@
-// Implements what HTTP may read of a daemon, NodeView, and what it may change, NodeControl.
+// Connects the HTTP API to a daemon. createView() reads the node's state and counters from its components, and createControl() turns commands such as
+// POST /sleep into inputs of the core. http/contract.ts describes both interfaces and each field.
 import type { NodeConfig } from "../../config/options.ts";
-import type { Core } from "../../node/core.ts";
-import type { Input } from "../../node/events.ts";
 import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
-import type { DaemonNode } from "../create-node.ts";
+import type { Core } from "../../node/core.ts";
 import type { PeerLink } from "../../protocol/links/peer-link.ts";
-import { createSearchReport } from "./search-state.ts";
+import type { DaemonNode } from "../create-node.ts";
+import { unixSeconds } from "../system-clock.ts";
+import { createSearchReport, toThreeDigits } from "./search-state.ts";
 
 type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(config: NodeConfig, daemon: DaemonNode, identity: Identity, linesLost: () => number): NodeView {
-	const { core, work, transport, engines, clock, workDone } = daemon;
+	const { core, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
 	const { node } = core;
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
-	/** Between two searches of the base protocol's routine. */
-	const isResting = (): boolean => workers > 0 && node.base.awake && !node.base.primes.isSearching;
-	/** Only the search knows why it requested a test. */
+	/** After each find the base protocol pauses before it searches again. */
+	const isPausing = (): boolean => workers > 0 && node.base.awake && !node.base.primes.isSearching;
+	/** A check repeats a test of another node. To the engine it is an ordinary test of the search, so we have to ask the core. */
 	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.shared?.tests.isCheck(exponent) === true;
+	const checksDone = (): number => core.shared?.tests.checksDone ?? 0;
 	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });
 	return {
 		state: () => ({
 			...identity,
-			peers: Object.fromEntries([...node.base.peers.values()].map((peer) => [peer.id, seconds(peer.lastSeenAt)])),
+			peers: Object.fromEntries([...node.base.peers.values()].map((peer) => [peer.id, unixSeconds(peer.lastSeenAt)])),
 			biggest_prime: node.base.primes.largest.exponent,
 			biggest_prime_sender: node.base.primes.largest.finder,
 			msg_id: node.base.messageId,
 			awake: node.base.awake,
 			biggest_prime_digits: mersenneDigits(node.base.primes.largest.exponent),
-			started: seconds(startedAt),
+			started: unixSeconds(startedAt),
 			reset: messageLog.resetAt,
 			links: [...node.links.values()].filter((link) => link.peer !== null).map(linkState),
 			search: {
 				...readSearch(),
 				workers,
 				above: searchedAbove(core),
-				next_look: isResting() ? seconds(node.base.routines.at("generate")) : null,
-				testing: work.testing().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
-				tests_done: work.testsDone,
+				next_look: isPausing() ? unixSeconds(node.base.routines.at("generate")) : null,
+				testing: tests.running().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
+				tests_done: tests.testsDone,
 				squarings_done: workDone().squarings,
-				checks_done: checksDone(core),
-				share_done_twice: work.testsDone === 0 ? 0 : Number((checksDone(core) / work.testsDone).toPrecision(3)),
+				checks_done: checksDone(),
+				share_done_twice: tests.testsDone === 0 ? 0 : toThreeDigits(checksDone() / tests.testsDone),
 			},
 			unverified: node.claims.unverified.map(({ data: exponent, msg_originator: originator }) => ({ exponent, originator })),
 			discoveries: messageLog.acceptedPrimes,
@@ -61,8 +63,8 @@ export function createView(config: NodeConfig, daemon: DaemonNode, identity: Ide
 				bytes_sent: bytesSent,
 				pairs_relayed: relayed.pairs,
 				bytes_relayed: relayed.bytes,
-				checks_done: checksDone(core),
-				tests_done: work.testsDone,
+				checks_done: checksDone(),
+				tests_done: tests.testsDone,
 				squarings: workDone().squarings,
 				compute_seconds: engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0),
 			};
@@ -79,42 +81,33 @@ function linkState(link: PeerLink): LinkState {
 		address: link.opened.address,
 		key: link.provedKey,
 		round_trip: Number.isFinite(link.roundTripMs) ? link.roundTripMs : null,
-		since: seconds(link.openedAt),
+		since: unixSeconds(link.openedAt),
 		name: link.opened.name ?? "",
 	};
 }
 
-/** The search looks for the next Mersenne exponent above this one; null while it rests. */
+/** The search looks for the next Mersenne exponent above this one; null while it pauses or when it has finished. */
 export function searchedAbove({ alone, shared }: Core): number | null {
 	if (alone !== null) return alone.above;
 	const frontier = shared?.isSearching === true ? shared.evidence.knowledge.frontier : null;
 	return frontier === null ? null : frontier - 1;
 }
 
-/** Tests of exponents that others had resolved before. */
-function checksDone({ shared }: Core): number {
-	return shared?.tests.checksDone ?? 0;
-}
-
+/** The number of decimal digits of 2^exponent - 1. */
 export function mersenneDigits(exponent: number): number {
 	return Math.floor(exponent * Math.LOG10E * Math.LN2) + 1;
 }
 
-/** From the daemon's clock, which never goes back, to Unix seconds: the system clock may have been set, or the machine suspended, since the start. */
-export function seconds(milliseconds: number): number {
-	const setSince = Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
-	return Math.round(milliseconds) / 1_000 + setSince;
-}
-
-export function createControl(core: Core, feed: (input: Input) => void): NodeControl {
+export function createControl({ core, driver }: DaemonNode): NodeControl {
 	return {
 		rumour: (hops) => {
+			// If the core sends the test broadcast, it uses up this message id.
 			const { messageId } = core.node.base;
-			feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
+			driver.feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
 			return core.node.base.messageId === messageId ? null : messageId;
 		},
-		sleep: () => feed({ type: "sleep" }),
-		wakeUp: () => feed({ type: "wake-up" }),
-		reset: () => feed({ type: "reset" }),
+		sleep: () => driver.feed({ type: "sleep" }),
+		wakeUp: () => driver.feed({ type: "wake-up" }),
+		reset: () => driver.feed({ type: "reset" }),
 	};
 }

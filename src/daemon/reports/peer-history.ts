@@ -1,56 +1,58 @@
-// What GET /state reports as "acquaintances": the messages exchanged with each node, when it was last heard from, and its protocol violations.
+// Statistics for each node that this node has talked to: messages exchanged, when it was last seen, and its protocol violations ("faults").
+// message-log.ts passes each log entry here, and GET /state reports the result as "acquaintances".
 import type { Acquaintance, LogEntry } from "../../http/contract.ts";
 
-/** The nodes that are remembered, and the kinds of violations of each. */
-const NODES = 64;
-const KINDS_OF_FAULTS = 16;
+const MAX_PEERS = 64;
+const MAX_VIOLATION_KINDS = 16;
 
-type Fault = Acquaintance["faults"][number];
+type Violation = Acquaintance["faults"][number];
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
-type KnownNode = Mutable<Acquaintance> & { readonly faults: Fault[] };
+type PeerRecord = Mutable<Acquaintance> & { readonly faults: Violation[] };
 
 export class PeerHistory {
-	readonly #known = new Map<number | null, KnownNode>();
+	/** By peer id. The key null collects the violations on connections whose node was not identified. */
+	readonly #peers = new Map<number | null, PeerRecord>();
 
-	/** Adds a message or a violation to what is known of its peer. Violations with the same text are counted, not listed again. */
 	add(entry: LogEntry): void {
-		const known = this.#of(entry.peer ?? null);
-		if (!("error" in entry)) {
-			if (entry.received !== true) return void known.messages_sent++;
-			known.messages_received++;
-			known.heard = entry.timestamp;
-			return;
-		}
-		const { error, timestamp: last } = entry;
-		const place = known.faults.findIndex((fault) => fault.error === error);
-		const before = place < 0 ? 0 : known.faults.splice(place, 1)[0]!.count;
-		known.faults.push({ error, count: before + 1, last });
-		if (known.faults.length > KINDS_OF_FAULTS) known.faults.shift();
+		const record = this.#recordOf(entry.peer ?? null);
+		if ("error" in entry) addViolation(record.faults, entry.error, entry.timestamp);
+		else if (entry.received === true) {
+			record.messages_received++;
+			record.heard = entry.timestamp;
+		} else record.messages_sent++;
 	}
 
-	/** at: null if it is back. Ignored for nodes that never exchanged a message with this one. */
-	evicted(peer: number, at: number | null): void {
-		const known = this.#known.get(peer);
-		if (known !== undefined) known.evicted = at;
+	/** `at` is null if the peer has returned. Ignored for nodes that never exchanged a message with this one. */
+	setEvicted(peer: number, at: number | null): void {
+		const record = this.#peers.get(peer);
+		if (record !== undefined) record.evicted = at;
 	}
 
 	forgetEvictions(): void {
-		for (const known of this.#known.values()) known.evicted = null;
+		for (const record of this.#peers.values()) record.evicted = null;
 	}
 
 	get list(): readonly Acquaintance[] {
-		return [...this.#known.values()].map((known) => ({ ...known, faults: [...known.faults] }));
+		return [...this.#peers.values()].map((record) => ({ ...record, faults: [...record.faults] }));
 	}
 
-	#of(peer: number | null): KnownNode {
-		const known = this.#known.get(peer);
-		if (known !== undefined) return known;
-		const met = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
-		this.#known.set(peer, met);
-		if (this.#known.size <= NODES) return met;
-		// Forgets the node that was silent for longest, so that many short visits do not displace the neighbours.
-		const others = [...this.#known.values()].slice(0, -1);
-		this.#known.delete(others.reduce((least, one) => ((one.heard ?? 0) < (least.heard ?? 0) ? one : least)).peer);
-		return met;
+	#recordOf(peer: number | null): PeerRecord {
+		const record = this.#peers.get(peer);
+		if (record !== undefined) return record;
+		const added = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
+		this.#peers.set(peer, added);
+		if (this.#peers.size <= MAX_PEERS) return added;
+		// Forgets the peer that has been silent the longest, so that many short visits do not displace the active ones.
+		const others = [...this.#peers.values()].slice(0, -1);
+		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
+		return added;
 	}
+}
+
+/** The list has one item for each error text, with the most recent one last. */
+function addViolation(violations: Violation[], error: string, timestamp: number): void {
+	const index = violations.findIndex((violation) => violation.error === error);
+	const earlierCount = index < 0 ? 0 : violations.splice(index, 1)[0]!.count;
+	violations.push({ error, count: earlierCount + 1, last: timestamp });
+	if (violations.length > MAX_VIOLATION_KINDS) violations.shift();
 }

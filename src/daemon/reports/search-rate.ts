@@ -1,50 +1,51 @@
-// Measures how fast the search is: that of this node by its own work, and that of the others by the results that they sign.
+// Measures the speed of the search for GET /state, over sliding windows. This node's speed comes from samples of its own counters. The speed of other nodes
+// is estimated from the signed batches of results that arrive from them.
 
 export type Work = Readonly<Record<"tests" | "squarings", number>>;
 
-/** at: by the clock of the node that did the work. */
-type Sample = Work & { readonly at: number };
-type BatchWork = Sample & { readonly key: string };
+/** `at` is in milliseconds, by the clock of the node that did the work. */
+type TimedWork = Work & { readonly at: number };
+type BatchWork = TimedWork & { readonly key: string };
 
-/** Interval at which sample() has to be called. */
-export const SAMPLE_EVERY_MS = 5_000;
+/** How often sample() has to be called. */
+export const SAMPLE_INTERVAL_MS = 5_000;
 const OWN_WINDOW_MS = 60_000;
-/** Longer than the time between two batches (signed batches of results) of a node, unless that is too slow to be measured. */
-const OTHERS_WINDOW_MS = 300_000;
-/** The rate is averaged over at least this time, also in a network that is younger. */
-const OTHERS_LEAST_MS = 60_000;
-/** Batches remembered from that window: one a second from some thirty nodes. In a larger network the rate that is shown is too low. */
-const BATCHES = 10_000;
+/** Longer than the time between two batches of any node that is fast enough to matter. */
+const MAX_OTHERS_WINDOW_MS = 300_000;
+/** In a young network the window starts at the oldest batch, but it is never shorter than this. */
+const MIN_OTHERS_WINDOW_MS = 60_000;
+/** Enough for one batch a second from about thirty nodes. In a larger network the estimate is too low. */
+const MAX_BATCHES = 10_000;
 
 export class SearchRate {
-	#samples: Sample[] = [];
+	#samples: TimedWork[] = [];
 	#batches: BatchWork[] = [];
 
-	/** Takes the totals since the start. */
+	/** `total` is this node's work since its start. */
 	sample(now: number, total: Work): void {
 		this.#samples = [...this.#samples, { ...total, at: now }].filter(({ at }) => now - at <= OWN_WINDOW_MS);
 	}
 
-	/** A batch of another node arrived. Old ones say nothing about its present speed. */
-	batch(now: number, batch: BatchWork): void {
-		if (now - batch.at <= OTHERS_WINDOW_MS) this.#batches.push(batch);
-		if (this.#batches.length > BATCHES) this.#batches.splice(0, BATCHES / 2);
+	/** Adds a batch from another node, unless it is too old to say anything about that node's current speed. */
+	addBatch(now: number, batch: BatchWork): void {
+		if (now - batch.at <= MAX_OTHERS_WINDOW_MS) this.#batches.push(batch);
+		if (this.#batches.length > MAX_BATCHES) this.#batches.splice(0, MAX_BATCHES / 2);
 	}
 
-	/** What this node does per second, from its present totals. */
-	own(now: number, total: Work): Work {
-		const [first] = this.#samples;
-		if (first === undefined || now <= first.at) return { tests: 0, squarings: 0 };
-		const seconds = (now - first.at) / 1_000;
-		return { tests: (total.tests - first.tests) / seconds, squarings: (total.squarings - first.squarings) / seconds };
+	/** This node's work per second. */
+	ownRate(now: number, total: Work): Work {
+		const [oldest] = this.#samples;
+		if (oldest === undefined || now <= oldest.at) return { tests: 0, squarings: 0 };
+		const seconds = (now - oldest.at) / 1_000;
+		return { tests: (total.tests - oldest.tests) / seconds, squarings: (total.squarings - oldest.squarings) / seconds };
 	}
 
-	/** What all other trusted keys do per second. */
-	others(now: number, isTrusted: (key: string) => boolean): Work {
-		this.#batches = this.#batches.filter(({ at }) => now - at <= OTHERS_WINDOW_MS);
-		const since = Math.min(now - OTHERS_LEAST_MS, ...this.#batches.map(({ at }) => at));
+	/** The work per second of all other nodes whose keys are trusted. */
+	othersRate(now: number, isTrusted: (key: string) => boolean): Work {
+		this.#batches = this.#batches.filter(({ at }) => now - at <= MAX_OTHERS_WINDOW_MS);
+		const seconds = Math.max(MIN_OTHERS_WINDOW_MS, ...this.#batches.map(({ at }) => now - at)) / 1_000;
 		const trusted = this.#batches.filter(({ key }) => isTrusted(key));
-		const rateOf = (kind: keyof Work): number => trusted.reduce((sum, batch) => sum + batch[kind], 0) / ((now - since) / 1_000);
+		const rateOf = (kind: keyof Work): number => trusted.reduce((sum, batch) => sum + batch[kind], 0) / seconds;
 		return { tests: rateOf("tests"), squarings: rateOf("squarings") };
 	}
 }

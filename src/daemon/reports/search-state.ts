@@ -1,21 +1,20 @@
-// The search as GET /state reports it: its position and speed, the leases, and which keys are trusted. Computed at most once a second.
-// A block is a block of neighbouring exponents that one node tests, named by its lowest exponent. A lease is a node's announcement that it works on some
-// blocks. The strip divides the search range into columns with the number of results in each, for the bar on the page (strip.ts).
+// Computes the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
+// http/contract.ts describes each field. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
+// reserve blocks by announcing a lease. Inside the core a key is represented by a small number; OWN is that of this node.
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
-import type { DaemonNode } from "../create-node.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { SharedSearch } from "../../search/shared/shared-search.ts";
 import { OWN } from "../../search/shared/trust.ts";
+import type { DaemonNode } from "../create-node.ts";
 import { shortKey } from "./log-lines.ts";
 import type { SearchRate } from "./search-rate.ts";
 import { stripBounds, stripState } from "./strip.ts";
 
-const EVERY_MS = 1_000;
-/** How many of the lowest gaps, ranges without results, are listed. */
-const GAPS_LISTED = 5;
-const LEASES_LISTED = 64;
-/** All keys are counted, and this many are listed, in this order. */
-const KEYS_LISTED = 64;
+const CACHE_MS = 1_000;
+const MAX_GAPS = 5;
+const MAX_LEASES = 64;
+const MAX_KEYS = 64;
+/** The order in which keys are listed. */
 const STANDING_ORDER: readonly Standing[] = ["own", "forked", "wrong", "stranger", "known"];
 
 interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
@@ -28,132 +27,121 @@ interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
 	readonly now: () => number;
 }
 
+/** Returns a function that returns the state. The computation is expensive, so its result is cached for a second. */
 export function createSearchReport(options: SearchReportOptions): () => SearchState {
-	let latest: SearchState | null = null;
-	let madeAt = 0;
+	let state = NO_SEARCH;
+	let computedAt = Number.NEGATIVE_INFINITY;
 	return () => {
 		const now = options.now();
-		if (latest !== null && now - madeAt < EVERY_MS) return latest;
-		madeAt = now;
-		return (latest = computeState(now, options));
+		if (now - computedAt < CACHE_MS) return state;
+		computedAt = now;
+		state = computeState(now, options);
+		return state;
 	};
 }
 
 function computeState(now: number, options: SearchReportOptions): SearchState {
 	const { core, searchRate, workDone, from, to } = options;
-	const own = searchRate.own(now, workDone());
-	const others = searchRate.others(now, (key) => isTrustedPeer(core.shared, key));
+	const own = searchRate.ownRate(now, workDone());
+	const others = searchRate.othersRate(now, (key) => core.shared !== null && isTrustedPeer(core.shared, key));
 	return {
 		...NO_SEARCH,
 		...(core.shared === null ? soloState(options) : sharedState(core.shared, options)),
-		mode: core.shared === null ? "alone" : "shared",
 		from,
 		to,
 		listed: options.lists.counts,
-		tests_per_second: rounded(own.tests),
-		squarings_per_second: rounded(own.squarings),
-		network_tests_per_second: rounded(own.tests + others.tests),
-		network_squarings_per_second: rounded(own.squarings + others.squarings),
+		tests_per_second: toThreeDigits(own.tests),
+		squarings_per_second: toThreeDigits(own.squarings),
+		network_tests_per_second: toThreeDigits(own.tests + others.tests),
+		network_squarings_per_second: toThreeDigits(own.squarings + others.squarings),
 	};
 }
 
+/** A node that searches alone has no leases, and knows no keys except its own. */
+function soloState({ core, from, key }: SearchReportOptions): Partial<SearchState> {
+	const above = Math.max(core.alone?.above ?? core.node.base.primes.largest.exponent, from - 1);
+	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
+	return { mode: "alone", frontier: core.alone?.isDone === true ? null : above + 1, standing };
+}
+
 function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): Partial<SearchState> {
+	const { scheduler, journals } = search;
 	const { knowledge } = search.evidence;
 	const { frontier } = knowledge;
-	const held = leasesOf(search);
-	const cells = held.flatMap((lease) => lease.blocks);
-	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...cells.filter((block) => to === null || block <= to));
-	const bounds = stripBounds({ from, to, frontier, highest });
-	const shown = held.slice(0, LEASES_LISTED);
-	const shownBlocks = shown.map((lease) => lease.blocks);
-	const strip = stripState(bounds, knowledge.states.strip(bounds.bounds), shownBlocks);
+
+	const ownLease = { key: OWN, blocks: scheduler.own.blocks, until: scheduler.own.until };
+	const otherLeases = scheduler.leases.held().sort((a, b) => a.blocks[0]! - b.blocks[0]!);
+	const leases = ownLease.blocks.length === 0 ? otherLeases : [ownLease, ...otherLeases];
+	const leasedBlocks = leases.flatMap((lease) => lease.blocks);
+	const listedLeases = leases.slice(0, MAX_LEASES);
+
+	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...leasedBlocks.filter((block) => to === null || block <= to));
+	const layout = stripBounds({ from, to, frontier, highest });
+	const blocksByLease = listedLeases.map((lease) => lease.blocks);
+	const strip = stripState(layout, knowledge.states.strip(layout.bounds), blocksByLease);
 	return {
+		mode: "shared",
 		frontier,
-		gaps: knowledge.gaps(GAPS_LISTED).map((gap) => ({
+		gaps: knowledge.gaps(MAX_GAPS).map((gap) => ({
 			from: Math.max(from, gap.start),
 			below: gap.end,
-			is_held: cells.some((block) => block >= gap.start && block < gap.end),
+			is_held: leasedBlocks.some((block) => block >= gap.start && block < gap.end),
 		})),
 		settled: {
-			factored: sumOf(strip.factored),
-			tested: sumOf(strip.tested),
-			double_checked: sumOf(strip.double_checked),
-			disputed: sumOf(strip.disputed),
-			primes: sumOf(strip.primes),
+			factored: sum(strip.factored),
+			tested: sum(strip.tested),
+			double_checked: sum(strip.double_checked),
+			disputed: sum(strip.disputed),
+			primes: sum(strip.primes),
 		},
-		journals: search.journals.table.all().length,
+		journals: journals.table.all().length,
 		records: knowledge.size.records,
 		strip,
-		leases: shown.map((lease) => ({
-			key: shortKey(search.journals.table.get(lease.key).key),
+		leases: listedLeases.map((lease) => ({
+			key: shortKey(journals.table.get(lease.key).key),
 			cells: lease.blocks.length,
 			from: lease.blocks[0]!,
 			until: Math.round(lease.until / 1_000),
 		})),
-		keys_at_work: held.length,
-		cells_leased: new Set(cells).size,
-		cells_held: search.scheduler.own.blocks.length,
-		...standings(search),
+		keys_at_work: leases.length,
+		cells_leased: new Set(leasedBlocks).size,
+		cells_held: ownLease.blocks.length,
+		...keyStates(search),
 	};
 }
 
-function soloState({ core: { alone, node }, from, key }: SearchReportOptions): Partial<SearchState> {
-	const above = Math.max(alone?.above ?? node.base.primes.largest.exponent, from - 1);
-	// A node that searches alone writes no log.
-	const own: StandingState = { key: shortKey(key), pages: 0, records: 0, state: "own" };
-	return { frontier: alone?.isDone === true ? null : above + 1, standing: [own] };
-}
-
-/** This node's lease first, then the others by their lowest exponent. */
-function leasesOf({ scheduler }: SharedSearch) {
-	const own = { key: OWN, blocks: scheduler.own.blocks, until: scheduler.own.until };
-	const others = scheduler.leases.held().sort((one, other) => one.blocks[0]! - other.blocks[0]!);
-	return own.blocks.length === 0 ? others : [own, ...others];
-}
-
-/** Whether the key belongs to another node, and is trusted: its work then counts for the speed of the network. */
-function isTrustedPeer(search: SharedSearch | null, key: string): boolean {
-	const number = search?.journals.table.find(key)?.number;
-	return number !== undefined && number !== OWN && search!.evidence.trust.isTrusted(number);
-}
-
-function sumOf(counts: readonly number[]): number {
-	return counts.reduce((sum, count) => sum + count, 0);
-}
-
-function rounded(value: number): number {
-	return Number(value.toPrecision(3));
-}
-
-function standings(search: SharedSearch): Pick<SearchState, "standing" | "keys"> {
+/** Covers every key that has published results, was rejected, or holds a lease. All of them are counted, but only the first are listed. */
+function keyStates(search: SharedSearch): Pick<SearchState, "standing" | "keys"> {
 	const { journals, evidence, scheduler } = search;
-	const numbers = new Set([
-		OWN,
-		...journals.table.all().map(({ number }) => number),
-		...evidence.trust.rejectedKeys,
-		...scheduler.leases.active,
-	]);
-	const all = [...numbers].map((number) => ({ number, state: standingOf(search, number) }));
-	const count = (wanted: Standing): number => all.filter(({ state }) => state === wanted).length;
-	const shown = all
-		.sort((one, other) => STANDING_ORDER.indexOf(one.state) - STANDING_ORDER.indexOf(other.state) || one.number - other.number)
-		.slice(0, KEYS_LISTED);
+	const publishers = journals.table.all().map(({ number }) => number);
+	const keyNumbers = new Set([OWN, ...publishers, ...evidence.trust.rejectedKeys, ...scheduler.leases.active]);
+	const keys = [...keyNumbers].map((number) => ({ number, standing: standingOf(search, number) }));
+	keys.sort((a, b) => STANDING_ORDER.indexOf(a.standing) - STANDING_ORDER.indexOf(b.standing) || a.number - b.number);
+	const count = (wanted: Standing): number => keys.filter(({ standing }) => standing === wanted).length;
 	return {
-		standing: shown.map(({ number, state }) => standingState(search, number, state)),
+		standing: keys.slice(0, MAX_KEYS).map(({ number, standing }) => keyState(search, number, standing)),
 		keys: { known: count("known"), stranger: count("stranger"), wrong: count("wrong"), forked: count("forked") },
 	};
 }
 
-function standingOf({ journals, evidence: { trust } }: SharedSearch, number: number): Standing {
-	if (number === OWN) return "own";
-	if (journals.forks.has(journals.table.get(number).key)) return "forked";
-	if (trust.isRejected(number)) return "wrong";
-	return trust.isTrusted(number) ? "known" : "stranger";
+function standingOf({ journals, evidence }: SharedSearch, keyNumber: number): Standing {
+	if (keyNumber === OWN) return "own";
+	if (journals.forks.has(journals.table.get(keyNumber).key)) return "forked";
+	if (evidence.trust.isRejected(keyNumber)) return "wrong";
+	return evidence.trust.isTrusted(keyNumber) ? "known" : "stranger";
 }
 
-function standingState({ journals, evidence }: SharedSearch, number: number, state: Standing): StandingState {
-	const { key, seq } = journals.table.get(number);
-	const all = { key: shortKey(key), pages: seq, records: evidence.knowledge.table.countOf(number), state };
-	if (state !== "stranger") return all;
-	return { ...all, confirmed: evidence.trust.confirmed(number), confirmed_needed: CONFIRMATIONS_FOR_TRUST };
+function keyState({ journals, evidence }: SharedSearch, keyNumber: number, state: Standing): StandingState {
+	const { key, seq } = journals.table.get(keyNumber);
+	const fields = { key: shortKey(key), pages: seq, records: evidence.knowledge.table.countOf(keyNumber), state };
+	if (state !== "stranger") return fields;
+	return { ...fields, confirmed: evidence.trust.confirmed(keyNumber), confirmed_needed: CONFIRMATIONS_FOR_TRUST };
 }
+
+function isTrustedPeer({ journals, evidence }: SharedSearch, key: string): boolean {
+	const keyNumber = journals.table.find(key)?.number;
+	return keyNumber !== undefined && keyNumber !== OWN && evidence.trust.isTrusted(keyNumber);
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+export const toThreeDigits = (value: number): number => Number(value.toPrecision(3));

@@ -1,0 +1,26 @@
+// Interprets what the node's database contained at the start: the state with which the core resumes, and whether the node may still use its key.
+import type { RestoredCore } from "../node/events.ts";
+import type { PrimeMessage } from "../protocol/messages/kinds.ts";
+import { parseMessage } from "../protocol/messages/parse.ts";
+import type { Retired } from "../storage/identity.ts";
+import type { StoredState } from "../storage/ledger.ts";
+
+export function restoreCore(stored: StoredState, ownKey: string): RestoredCore {
+	const { primes, peers, standing, lostKey, ...search } = stored;
+	return {
+		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },
+		search: { ...search, ...standing, needsRecovery: lostKey === ownKey },
+	};
+}
+
+/** A stored message is validated like one from a peer. */
+function parsePrimeMessage(stored: unknown): PrimeMessage | null {
+	const received = parseMessage(JSON.stringify(stored));
+	return received.kind === "message" && received.message.msg_type === "PRIME" ? received.message : null;
+}
+
+/** Why the node must not use this key any more; null if it may. */
+export function whyRetired(stored: StoredState, ownKey: string): Retired | null {
+	if (stored.forks.some(({ key }) => key === ownKey)) return "forked";
+	return stored.givenUpKey === ownKey ? "given-up" : null;
+}
