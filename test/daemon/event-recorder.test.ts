@@ -1,3 +1,4 @@
+// The log lines that the outputs of the core produce, their rate limits, and their timestamps.
 import { expect, test, vi } from "vitest";
 import { EventRecorder } from "../../src/daemon/reports/event-recorder.ts";
 import type { Logger } from "../../src/daemon/reports/log.ts";

@@ -1,3 +1,4 @@
+// How a running node uses imported lists of factors and tests.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// Loading a user's function for --respond, and protecting the node from its mistakes.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// The speed of the search, of this node and of the network.
 import { expect, it } from "vitest";
 import { SearchRate } from "../../src/daemon/reports/search-rate.ts";
 

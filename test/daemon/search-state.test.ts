@@ -32,7 +32,7 @@ it("contains no gap below the search range", () => {
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
 });
 
-describe(`what a node tells of a shared search (seed ${SEED})`, () => {
+describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
 	const [daemon] = network.daemons as [DaemonTwin];
 
@@ -40,23 +40,23 @@ describe(`what a node tells of a shared search (seed ${SEED})`, () => {
 		network.start();
 		network.run(40_000);
 		const readSearch = reportOf(network, daemon);
-		const told = readSearch();
+		const report = readSearch();
 		const { knowledge } = daemon.core.shared!.evidence;
-		expect(told).toMatchObject({ mode: "shared", ...RANGE, frontier: knowledge.frontier });
-		expect(told.leases).toHaveLength(3);
-		expect(told.leases[0]!.key).toBe(daemon.key.slice(0, 8));
-		for (const { until } of told.leases) expect(until * 1_000).toBeGreaterThan(network.clock.now);
-		expect(new Set(told.strip!.holders.flat())).toEqual(new Set([0, 1, 2]));
-		const { tested, primes, double_checked, factored, disputed } = told.settled;
+		expect(report).toMatchObject({ mode: "shared", ...RANGE, frontier: knowledge.frontier });
+		expect(report.leases).toHaveLength(3);
+		expect(report.leases[0]!.key).toBe(daemon.key.slice(0, 8));
+		for (const { until } of report.leases) expect(until * 1_000).toBeGreaterThan(network.clock.now);
+		expect(new Set(report.strip!.holders.flat())).toEqual(new Set([0, 1, 2]));
+		const { tested, primes, double_checked, factored, disputed } = report.settled;
 		expect(tested + primes + double_checked + factored).toBeGreaterThan(50);
 		expect(disputed).toBe(0);
-		expect(told.standing.map(({ state }) => state)[0]).toBe("own");
-		const others = told.standing.slice(1);
+		expect(report.standing.map(({ state }) => state)[0]).toBe("own");
+		const others = report.standing.slice(1);
 		expect(others).toHaveLength(2);
 		for (const { state, confirmed } of others) expect(state === "known" || (state === "stranger" && confirmed! < 5)).toBe(true);
-		expect(told.keys.known + told.keys.stranger).toBe(2);
-		expect(told.standing.reduce((sum, { records }) => sum + records, 0)).toBe(told.records);
-		for (const gap of told.gaps) expect(gap.below).toBeGreaterThan(gap.from);
+		expect(report.keys.known + report.keys.stranger).toBe(2);
+		expect(report.standing.reduce((sum, { records }) => sum + records, 0)).toBe(report.records);
+		for (const gap of report.gaps) expect(gap.below).toBeGreaterThan(gap.from);
 	});
 
 	it("is calculated at most once a second", () => {
@@ -71,11 +71,11 @@ describe(`what a node tells of a shared search (seed ${SEED})`, () => {
 	it("says at the end that every exponent has a result", () => {
 		network.untilSettled(600_000);
 		network.run(10_000);
-		const told = reportOf(network, daemon)();
-		expect(told).toMatchObject({ frontier: null, gaps: [], keys: { known: 2, stranger: 0, wrong: 0, forked: 0 } });
-		expect(told.settled.primes).toBe(2);
-		expect(told.strip!.bounds.at(-1)).toBe(RANGE.to + 1);
-		expect(told.strip!.open.every((open) => open === 0)).toBe(true);
+		const report = reportOf(network, daemon)();
+		expect(report).toMatchObject({ frontier: null, gaps: [], keys: { known: 2, stranger: 0, wrong: 0, forked: 0 } });
+		expect(report.settled.primes).toBe(2);
+		expect(report.strip!.bounds.at(-1)).toBe(RANGE.to + 1);
+		expect(report.strip!.open.every((open) => open === 0)).toBe(true);
 	});
 });
 

@@ -1,3 +1,4 @@
+// The command `gimps-node dashboard`, as a real process.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type RunningHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";

@@ -1,3 +1,4 @@
+// A dashboard for several nodes: it forwards requests to them, and merges their events.
 import { once } from "node:events";
 import { appendFile, mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -38,8 +39,8 @@ afterEach(async () => {
 	await Promise.all(https.map((http) => http.close()));
 });
 
-describe("/PORT/METHOD", () => {
-	test("forwards the methods of each node, also if its id was not configured", async () => {
+describe("/PORT/ENDPOINT", () => {
+	test("forwards the endpoints of each node, also if its id was not configured", async () => {
 		expect(JSON.parse((await ask(`${cluster.url}/5001/state`)).body)).toEqual(twins[0]?.state());
 		expect(JSON.parse((await ask(`${cluster.url}/5002/state`)).body)).toEqual(twins[1]?.state());
 		expect(await ask(`${cluster.url}/5002/sleep`, "POST")).toMatchObject({ status: 200, body: "OK" });
@@ -61,7 +62,7 @@ describe("/PORT/METHOD", () => {
 		expect(await response.text()).toContain("event: state");
 	});
 
-	test("refuses other nodes, methods and HTTP verbs", async () => {
+	test("refuses other nodes, endpoints and HTTP methods", async () => {
 		expect((await ask(`${cluster.url}/5003/state`)).status).toBe(404);
 		expect((await ask(`${cluster.url}/5001/nodes`)).status).toBe(404);
 		expect((await ask(`${cluster.url}/5001/__proto__`)).status).toBe(404);

@@ -1,3 +1,4 @@
+// The checks of the Host and Origin headers, which keep other websites from using the API.
 import { describe, expect, test } from "vitest";
 import { refusal as refusalOf } from "../../src/http/http.ts";
 

@@ -1,3 +1,4 @@
+// The HTTP endpoints of one node, with a fake daemon behind them.
 import { readFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
@@ -19,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(() => http.close());
 
-describe("methods of a node", () => {
+describe("endpoints of a node", () => {
 	test("return the state and the log as JSON", async () => {
 		twin.log(pingEntry(1, 5002, 5001));
 		const state = await ask(`${http.url}/state`);
@@ -116,7 +117,7 @@ describe("methods of a node", () => {
 		expect((await ask(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" })).status).toBe(200);
 	});
 
-	test("the node also serves its methods at /PORT/METHOD, for its own page", async () => {
+	test("the node also serves its endpoints at /PORT/ENDPOINT, for its own page", async () => {
 		expect(JSON.parse((await ask(`${http.url}/nodes`)).body)).toMatchObject([{ node: 0, url: http.url, id: 5001 }]);
 		expect(JSON.parse((await ask(`${http.url}/5001/state`)).body)).toEqual(twin.state());
 	});

@@ -34,7 +34,7 @@ describe("a damaged database", () => {
 	});
 	afterEach(() => rm(folder, { recursive: true }));
 
-	/** Creates a database with a signed log of 40 blocks, and closes it. */
+	/** Creates a database with a journal of 40 batches, and closes it. */
 	async function fill(): Promise<Filled> {
 		const maker = new JournalMaker();
 		const batches = maker.batches(40, 30);
@@ -44,7 +44,7 @@ describe("a damaged database", () => {
 		return { key: maker.key, batches };
 	}
 
-	/** Checks that a new database replaces it, contains this many of its blocks, and can be written to. */
+	/** Checks that a new database replaces it, contains this many of its batches, and can be written to. */
 	async function expectNew({ key, batches }: Filled, expected: number | "some"): Promise<void> {
 		const ledger = await open();
 		const kept = expected === "some" ? (ledger.restored.journals[0]?.seq ?? 0) : expected;
@@ -96,15 +96,15 @@ describe("a damaged database", () => {
 		await expectNew(filled, 40);
 	});
 
-	it("is moved aside if an index lacks a signed log that exists", async () => {
+	it("is moved aside if an index lacks a journal that exists", async () => {
 		const filled = await fill();
 		const database = new DatabaseSync(path);
 		const { key } = filled;
 		const index = "SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
-		const { rootpage, bytes: batchBytes } = database.prepare(index).get()!;
+		const { rootpage, bytes: pageBytes } = database.prepare(index).get()!;
 		database.close();
 		const bytes = await readFile(path);
-		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(batchBytes)));
+		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(pageBytes)));
 		await writeFile(path, bytes);
 		await expectNew(filled, 40);
 	});
@@ -165,7 +165,7 @@ describe("a damaged database", () => {
 		expect(reports).toEqual([]);
 	});
 
-	it("is recognised when a block with a wrong bit is read, and moved aside at the next start", async () => {
+	it("is recognised when a batch with a wrong bit is read, and moved aside at the next start", async () => {
 		const filled = await fill();
 		const { key, batches } = filled;
 		const bytes = await readFile(path);

@@ -28,7 +28,7 @@ describe("a database whose process ends", () => {
 		await rm(folder, { recursive: true });
 	});
 
-	/** Checks that every acknowledged block exists, and that no signed log has a gap. */
+	/** Checks that every acknowledged batch exists, and that no journal has a gap. */
 	async function expectKept(acknowledged: readonly string[]): Promise<number> {
 		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
 		const hashes = new Map<string, string[]>();
@@ -94,7 +94,7 @@ describe("a database whose process ends", () => {
 		await expectKept(kept);
 		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
 		expect(ledger.restored.journals[0]?.seq).toBe(kept.length);
-		// Each batch consists of a block and a prime, which are stored together or not at all.
+		// Each change consists of a batch and a prime, which are stored together or not at all.
 		expect(ledger.restored.primes).toHaveLength(kept.length);
 		await ledger.close();
 	});

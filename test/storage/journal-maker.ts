@@ -1,4 +1,4 @@
-// Creates signed logs for tests, and reads them back. Their blocks are chained and signed like real ones, and their results are derived from a seed.
+// Creates journals for tests, and reads them back. Their batches are chained and signed like real ones, and their results are derived from a seed.
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.ts";
 import type { Want } from "../../src/search/payloads.ts";
@@ -18,7 +18,7 @@ export class JournalMaker {
 		this.#privateKey = privateKey;
 	}
 
-	/** Returns the next block. */
+	/** Returns the next batch. */
 	batch(records: readonly WireRecord[]): HashedBatch {
 		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time: 1_800_000_000 + this.#seq, records };
 		const text = batchText(unsigned);
@@ -26,7 +26,7 @@ export class JournalMaker {
 		return { batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") }, hash: this.#hash };
 	}
 
-	/** Returns this number of blocks, each with this number of residues, for ascending exponents. */
+	/** Returns this number of batches, each with this number of residues, for ascending exponents. */
 	batches(count: number, recordsEach = 3): HashedBatch[] {
 		return Array.from({ length: count }, () => {
 			const first = 1_000 * (this.#seq + 1);
@@ -35,7 +35,7 @@ export class JournalMaker {
 	}
 }
 
-/** Returns the blocks of a signed log from a number on. */
+/** Returns the batches of a journal from a number on. */
 export async function batchesOf(ledger: Ledger, key: string, from = 1, count = 1_000): Promise<Batch[]> {
 	const found: Batch[] = [];
 	for (let wants: readonly Want[] = [[key, from, count]]; wants.length > 0;) {

@@ -1,4 +1,4 @@
-// Stores blocks of two signed logs until it is killed, several at the same time, and prints each as soon as it is acknowledged.
+// Stores batches of two journals until it is killed, several at the same time, and prints each as soon as it is acknowledged.
 import { openLedger } from "../../src/storage/open-ledger.ts";
 import { JournalMaker, leaseOf } from "./journal-maker.ts";
 

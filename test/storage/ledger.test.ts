@@ -18,7 +18,7 @@ const reopen = async (ledger: Ledger, folder: string): Promise<Ledger> => {
 	return open(folder);
 };
 
-/** The results in the blocks, with the index of their signed log. Factors are left out. */
+/** The results in the batches, with the index of their journal. */
 async function allRecords(ledger: Ledger): Promise<(readonly (string | number)[])[]> {
 	const found: (readonly (string | number)[])[] = [];
 	const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, "0");
@@ -64,7 +64,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(await allRecords(ledger)).toEqual([]);
 	});
 
-	it("returns the finders of primes with the results, also for blocks that contain nothing else", async () => {
+	it("returns the finders of primes with the results, also for batches that contain nothing else", async () => {
 		const keys = ["k".repeat(43), "l".repeat(43)];
 		await ledger.keep({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
 		ledger = await reopen(ledger, folder);
@@ -101,7 +101,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(await batchesOf(ledger, maker.key)).toEqual(batches.map(({ batch }) => batch));
 	});
 
-	it("changes only what a batch contains, and replaces older values", async () => {
+	it("leaves alone what a change does not mention, and replaces older values", async () => {
 		const first = { exponent: 31, finder: 5002, message: null, isTested: true };
 		const unwritten = [residue(31)];
 		await ledger.keep({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
@@ -130,7 +130,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(ledger.restored.lease).toEqual(leaseOf(49));
 	});
 
-	it("accepts a block that it has already, and keeps the first of two blocks with the same number", async () => {
+	it("accepts a batch that it has already, and keeps the first of two batches with the same number", async () => {
 		const maker = new JournalMaker();
 		const [first, second] = maker.batches(2);
 		await ledger.keep({ batches: [first!, second!] });
@@ -141,7 +141,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(ledger.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
 	});
 
-	it("refuses a batch with a block whose predecessor is missing, and nothing else", async () => {
+	it("refuses a change with a batch whose predecessor is missing, and nothing else", async () => {
 		const maker = new JournalMaker();
 		const [first, second, third] = maker.batches(3);
 		const keeps = [
@@ -158,7 +158,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(ledger.restored.givenUpKey).toBe("kept");
 	});
 
-	it("returns the wanted blocks in parts that fit into a message, each once and in order", async () => {
+	it("returns the wanted batches in parts that fit into a message, each once and in order", async () => {
 		const makers = [1, 500, 300].map((recordsEach) => ({ maker: new JournalMaker(), recordsEach }));
 		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
 		await ledger.keep({ batches });
@@ -178,7 +178,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		expect(await batchesOf(ledger, new JournalMaker().key)).toEqual([]);
 	});
 
-	it("streams the results that existed when it was opened, each once and with its signed log", async () => {
+	it("streams the results that existed when it was opened, each once and with its journal", async () => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
 		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
 		await ledger.keep({ batches: batches.flat() });
@@ -212,7 +212,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const batches = one.batches(3);
 		const fork = { key: one.key, batches: [batches[0]!.batch, batches[0]!.batch] } as const;
 		await ledger.keep({ batches: [...batches, ...other.batches(2)], forks: [fork] });
-		// The blocks are deleted, but the evidence against the key stays.
+		// The batches are deleted, but the evidence against the key stays.
 		await ledger.keep({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored.journals.map(({ key }) => key)).toEqual([other.key]);

@@ -1,4 +1,4 @@
-// After a lost database a node must ask its peers for the end of its own signed log before it signs a block, but only if they may have blocks that it lacks.
+// After a lost database a node must ask its peers for the end of its own journal before it signs a batch, but only if they may have batches that it lacks.
 import { mkdtemp, rename, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ async function needsRecovery(during: (ledger: Ledger) => Promise<void> = async (
 	return restoreCore(ledger.restored, publicKey).search!.needsRecovery;
 }
 
-it("a node that was stopped before its first block signs one at its next start", async () => {
+it("a node that was stopped before its first batch signs one at its next start", async () => {
 	expect([await needsRecovery(), await needsRecovery(), await needsRecovery()]).toEqual([false, false, false]);
 });
 
@@ -37,7 +37,7 @@ it.each([
 ])("a node whose database was %s asks first, at each start until it gets an answer", async (_how, lose) => {
 	await needsRecovery();
 	await lose();
-	// Blocks of others say nothing about the node's own log.
+	// Batches of others say nothing about the node's own log.
 	const hearOfOthers = (ledger: Ledger): Promise<void> => ledger.keep({ batches: new JournalMaker().batches(2) });
 	expect(await needsRecovery(hearOfOthers)).toBe(true);
 	const answered = (ledger: Ledger): Promise<void> => ledger.keep({ isJournalRecovered: true }, { durable: false });

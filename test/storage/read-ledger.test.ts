@@ -1,3 +1,4 @@
+// Reading a node's database without its lock, as `gimps-node results` does.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +21,7 @@ describe("a reader of a node database", () => {
 	});
 	const open = async (): Promise<Ledger> => (ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) }));
 
-	it("streams all blocks while a daemon writes, including new ones", async () => {
+	it("streams all batches while a daemon writes, including new ones", async () => {
 		const writer = await open();
 		const maker = new JournalMaker();
 		const batches = maker.batches(100);
@@ -37,7 +38,7 @@ describe("a reader of a node database", () => {
 		expect(found.slice(0, 100)).toEqual(batches.map(({ batch }) => batch));
 	});
 
-	it("reads a closed database, and returns only the blocks of a range and a key", async () => {
+	it("reads a closed database, and returns only the batches of a range and a key", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const writer = await open();
 		await writer.keep({ batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])] });

@@ -1,4 +1,4 @@
-// Stores blocks until the disk is full, tries once more, and after a line on stdin stores everything that was refused.
+// Stores batches until the disk is full, tries once more, and after a line on stdin stores everything that was refused.
 import { once } from "node:events";
 import { type LedgerError } from "../../src/storage/ledger.ts";
 import { openLedger } from "../../src/storage/open-ledger.ts";
