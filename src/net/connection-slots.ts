@@ -4,11 +4,9 @@
 // - A new link has a few seconds to send its first message. Links that are still silent after that are evicted first.
 // - Some links are protected: the most recently useful, the fastest, the first of each network, and about half of the rest, the older ones.
 import { networkOf, sourceOf } from "../common/address.ts";
+import type { Credit } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "./limits.ts";
-
-/** A reason to protect a link: it delivered something new and valid, or it answered a PING in afterMs. */
-export type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
 
 interface Slot {
 	readonly link: number;

@@ -2,31 +2,19 @@
 // transport.ts creates the links, and read-scheduler.ts decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
 // line once it has begun to close, and leaves no timer or socket behind.
 import type { Duplex } from "node:stream";
+import type { ConnectionInfo } from "../common/connection.ts";
 import { MAX_DISCARDED_BYTES, MAX_CHUNK_BYTES, type TransportLimits } from "./limits.ts";
-import { type Direction, HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES, ONLY_PEER_HAS_KEY } from "./handshake.ts";
+import { HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES, ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { SendQueue, type OutboundLine, type Traffic } from "./send-queue.ts";
 import { LineSplitter, type LineSplitterSink } from "./line-splitter.ts";
 import type { Reader, ReadScheduler } from "./read-scheduler.ts";
 
 /** What TCP, the DHT and WebSockets each provide for a link: a connected stream of newline-terminated lines, and what is known about the other end. */
-export interface Connection {
+export interface Connection extends ConnectionInfo {
 	readonly stream: Duplex;
-	readonly direction: Direction;
-	/** HOST:PORT, as dialled or as the remote socket reports it. Over the DHT: udp:HOST:PORT. */
-	readonly address: string;
-	/** The remote IP address without the port, in the form of parseHost(). Limits and bans apply to it. */
-	readonly host: string;
-	/** The channel binding: a secret that only the two ends of an encrypted connection can derive, in base64url. Proofs of identity include it. */
-	readonly binding?: string | undefined;
-	/** The other end's Ed25519 key in base64url, if the connection itself has proved it, as over the DHT. */
-	readonly swarmKey?: string | undefined;
-	/** The name that a visitor with a browser has chosen. It is not verified. */
-	readonly name?: string | undefined;
-	/** Whether another node relays the connection. Then the address is that of the relay. */
-	readonly isRelayed?: boolean | undefined;
 }
 
-export interface LinkInfo extends Omit<Connection, "stream"> {
+export interface LinkInfo extends ConnectionInfo {
 	/** The number of the link, from 1 up; never reused. */
 	readonly link: number;
 	readonly loopback: boolean;

@@ -3,8 +3,9 @@
 // Events are never emitted synchronously from a method, except from accept(). No line follows hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, isLoopback, keyIn, type Reach } from "../common/address.ts";
+import type { Credit } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
-import { ConnectionSlots, type Credit } from "./connection-slots.ts";
+import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";
 import { type Connection, Link, type LinkInfo } from "./link.ts";

@@ -1,24 +1,25 @@
-// Primes that peers announced and that this node has not verified. It remembers who announced each, so that the finder is known once the prime is verified.
+// The queue of claims: PRIME messages from peers whose exponents this node has not verified yet. node.ts add()s them, asks next() which to decide, and
+// reports the result with decide(). Each claim remembers who announced it, so that the finder is known once the prime is verified.
 //
-// The list of known Mersenne primes is complete as far as GIMPS has tested every exponent twice, so a claim below that bound is refuted at once unless it is
-// on the list. What is left to test are some 30 true primes, however many claims a peer sends.
+// The list of known Mersenne primes is complete up to the exponent below which GIMPS has tested everything twice, so a claim in that range is refuted at once
+// unless it is on the list. That leaves some 30 true primes to test, however many claims a peer sends.
 import { isKnown, LIST_COMPLETE_TO } from "../search/exponents.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";
 import type { Primes } from "./base/primes.ts";
 import type { NodeDependencies } from "./events.ts";
-import { CLAIMS_MAX, UNVERIFIED_CLAIMS_MAX } from "./limits.ts";
+import { MAX_CLAIMS, UNVERIFIED_CLAIMS_MAX } from "./limits.ts";
 
-interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck">, Pick<Rules, "precedes"> {
+interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck">, Pick<Rules, "takesPrecedence"> {
 	readonly primes: Pick<Primes, "isVerified" | "largest" | "testedUpTo">;
 }
 
 interface Claim {
-	/** The message whose originator would be credited, among all with this claim. */
+	/** Of all messages with this exponent, the one whose originator would be credited. */
 	readonly message: Prime;
-	/** The first one that came: its sender is at fault if the claim is false. */
+	/** The message that arrived first. Its sender may be penalised if the claim is false. */
 	readonly first: Prime;
-	/** unverified: it could not be decided here. remembered: no decision is needed. */
+	/** unverified: too large to test, and not on the list. remembered: not worth testing, and stored only in case the search confirms it. */
 	readonly state: "waiting" | "testing" | "unverified" | "remembered";
 }
 
@@ -30,43 +31,44 @@ export class Claims {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether a duplicate PRIME still matters, because this node has lost its data and lacks the prime or a finder with better evidence. */
-	isMissing(message: Prime): boolean {
-		const { exponent, message: known } = this.#dependencies.primes.largest;
-		return message.data === exponent ? known !== null && this.#dependencies.precedes(message, known) : message.data > exponent;
+	/** Whether the message has a larger prime than this node's largest, or a better finder for it. Such a message is considered even if it is a duplicate. */
+	wouldChangeLargest(message: Prime): boolean {
+		const { exponent, message: credited } = this.#dependencies.primes.largest;
+		if (message.data !== exponent) return message.data > exponent;
+		return credited !== null && this.#dependencies.takesPrecedence(message, credited);
 	}
 
-	/** True if the claim now waits for a decision and did not before. */
+	/** Returns true if the claim is new and was queued for a decision. */
 	add(message: Prime): boolean {
 		const { data: exponent } = message;
 		const claim = this.#byExponent.get(exponent);
 		if (claim !== undefined) {
-			if (this.#dependencies.precedes(message, claim.message)) this.#byExponent.set(exponent, { ...claim, message });
+			if (this.#dependencies.takesPrecedence(message, claim.message)) this.#byExponent.set(exponent, { ...claim, message });
 			return false;
 		}
-		const isNeeded = this.#isNeeded(exponent);
-		this.#byExponent.set(exponent, { message, first: message, state: isNeeded ? "waiting" : "remembered" });
-		if (this.#byExponent.size > CLAIMS_MAX) this.#makeRoom();
-		return isNeeded;
+		const isQueued = this.#isWorthTesting(exponent);
+		this.#byExponent.set(exponent, { message, first: message, state: isQueued ? "waiting" : "remembered" });
+		if (this.#byExponent.size > MAX_CLAIMS) this.#dropOldestInactive();
+		return isQueued;
 	}
 
-	/** The next claim to decide. It comes with its verdict if the list decides it. Otherwise (null) it has to be tested: one at a time, the smallest first. */
+	/** Returns the next claim to decide, with its verdict if no test is needed. A null verdict means "test it now"; tests run one at a time, smallest first. */
 	next(): { readonly exponent: number; readonly verdict: Verdict | null } | null {
 		let isTesting = false;
-		let smallest = Number.POSITIVE_INFINITY;
+		let smallest = Infinity;
 		for (const [exponent, { state }] of this.#byExponent) {
 			isTesting ||= state === "testing";
-			if (state !== "waiting" || !this.#isNeeded(exponent)) continue;
+			if (state !== "waiting" || !this.#isWorthTesting(exponent)) continue;
 			const verdict = this.#lookUp(exponent);
 			if (verdict !== null) return { exponent, verdict };
 			smallest = Math.min(smallest, exponent);
 		}
-		if (isTesting || smallest === Number.POSITIVE_INFINITY) return null;
+		if (isTesting || smallest === Infinity) return null;
 		this.#byExponent.set(smallest, { ...this.#byExponent.get(smallest)!, state: "testing" });
 		return { exponent: smallest, verdict: null };
 	}
 
-	/** The verdict about the exponent has arrived. Returns the claim, if there is one. Only an unverified one is kept. */
+	/** Removes and returns the claim for this exponent, if any. A claim with the verdict "unverified" stays, to be shown to users. */
 	decide(exponent: number, verdict: Verdict = "prime"): Pick<Claim, "message" | "first"> | undefined {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
@@ -81,24 +83,25 @@ export class Claims {
 	/** The latest claims that could not be decided here. */
 	get unverified(): readonly Prime[] {
 		return [...this.#byExponent.values()]
-			.flatMap(({ state, message }) => (state === "unverified" ? message : []))
+			.filter(({ state }) => state === "unverified")
+			.map(({ message }) => message)
 			.slice(-UNVERIFIED_CLAIMS_MAX);
 	}
 
-	/** A prime below the largest one that was tested here changes nothing, so it is not worth a test. */
-	#isNeeded(exponent: number): boolean {
+	/** A prime below the largest one that this node has tested would change nothing. */
+	#isWorthTesting(exponent: number): boolean {
 		const { primes } = this.#dependencies;
 		return exponent > primes.testedUpTo && !primes.isVerified(exponent);
 	}
 
+	/** Returns the verdict according to the list of known primes, or null if the exponent should be tested. */
 	#lookUp(exponent: number): Verdict | null {
 		if (exponent <= LIST_COMPLETE_TO && !isKnown(exponent)) return "composite";
 		if (this.#dependencies.secondsPerCheck(exponent) > 0) return null;
 		return isKnown(exponent) ? "known" : "unverified";
 	}
 
-	/** Forgets the oldest claim that waits for nothing. */
-	#makeRoom(): void {
+	#dropOldestInactive(): void {
 		for (const [exponent, { state }] of this.#byExponent)
 			if (state === "unverified" || state === "remembered") return void this.#byExponent.delete(exponent);
 	}

@@ -1,13 +1,14 @@
-// Answers PING, PONG and PRIME by a function of the user's, in place of the base protocol's own routine. Everything else stays with this program:
-// links, rate limits, and the quick check that rejects a false claim before the function sees it.
-import type { Message as OwnMessage, Respond } from "./respond.ts";
+// Runs a respond function that a user wrote (see respond.ts) in place of the base protocol's own handling of PING, PONG and PRIME, and carries out the
+// actions that it returns. Links, rate limits and the quick check of claims still apply, so the function never sees an obviously false new claim.
+import type { Respond } from "./respond.ts";
 import type { Dependencies, Input, Output, Rules } from "./base/events.ts";
-import type { Message, Prime } from "./base/messages.ts";
+import type { Message } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 
 interface CustomRespondDependencies extends Pick<Dependencies, "refutes">, Pick<Rules, "mayBeFromOriginator"> {
 	readonly id: number;
 	readonly base: BaseNode;
+	/** Passes an input to the base protocol, and performs its outputs. */
 	readonly toBase: (input: Input) => void;
 	/** Performs an output as if the base protocol had requested it. */
 	readonly perform: (output: Output) => void;
@@ -21,25 +22,22 @@ export function respondBy(respond: Respond, message: Message, dependencies: Cust
 	perform({ type: "message-received", message, duplicate });
 	if (isPrime && !duplicate && !primes.isVerified(message.data) && refutes(message.data)) return perform({ type: "refuted", message });
 	const { exponent: biggest_prime, finder: biggest_prime_sender } = primes.largest;
-	const hasSeen = (other: OwnMessage): boolean => base.hasSeen(other);
-	const state = { id, peers: [...peers.keys()], biggest_prime, biggest_prime_sender, msg_id: base.messageId, hasSeen };
-	for (const action of respond(state, message)) {
-		if (action.do === "hear") {
-			// A function that does not look for duplicates also answers this node's own PRIME when that comes back.
-			if (action.peer === id) continue;
-			const isListed =
-				isPrime && action.peer === message.msg_originator && mayBeFromOriginator(message) && peers.hasRoomFor(action.peer, false);
-			if (isListed || action.peer === message.msg_forwarder) toBase({ type: "alive", peer: action.peer });
-			if (isListed) perform({ type: "learned", message });
-		} else if (action.do === "remember") base.remember(message);
-		else if (action.do === "send") {
-			// This node's own PRIME keeps its msg_id if it came back and is forwarded.
+	const state = { id, peers: [...peers.keys()], biggest_prime, biggest_prime_sender, msg_id: base.messageId };
+	for (const action of respond({ ...state, hasSeen: (other) => base.hasSeen(other) }, message)) {
+		if (action.do === "remember") base.remember(message);
+		// A function that does not detect duplicates may "hear" this node itself, when one of its own PRIMEs comes back.
+		else if (action.do === "hear" && action.peer !== id) {
+			const { peer } = action;
+			const isOriginatorAdded = isPrime && peer === message.msg_originator && mayBeFromOriginator(message) && peers.hasRoomFor(peer, false);
+			if (isOriginatorAdded || peer === message.msg_forwarder) toBase({ type: "alive", peer });
+			if (isOriginatorAdded) perform({ type: "learned", message });
+		} else if (action.do === "send") {
+			// A message that the function created gets the next msg_id. One of this node's own PRIMEs that came back and is forwarded keeps its msg_id.
 			const isNew = action.message.msg_originator === id && message.msg_originator !== id;
 			perform({ type: "send", to: action.to, message: isNew ? { ...action.message, msg_id: base.messageId++ } : action.message });
-		} else {
-			// The exponent and the sender are the function's, right or wrong.
-			const claim: Prime = { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender };
-			toBase({ type: "claim", claim });
+		} else if (action.do === "believe") {
+			// The exponent and the finder are taken from the action, even if they differ from the message.
+			toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
 		}
 	}
 	base.noteLargest(message);

@@ -1,41 +1,33 @@
-// The interface of a node of this program: its options, dependencies, inputs and outputs, and the events that it reports. base/events.ts has that of the
-// base protocol.
+// The interface of Node (node.ts), the protocol half of a gimps-node: its options, dependencies, inputs and outputs, and the events that it reports. It builds
+// on the interface of the base protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
 import type { Reach } from "../common/address.ts";
+import type { ConnectionInfo, Credit } from "../common/connection.ts";
 import type { SharedPayload } from "../search/payloads.ts";
 import type { Respond } from "./respond.ts";
-import type {
-	AcceptedPrime,
-	ClaimFacts,
-	Dependencies as BaseDependencies,
-	EventOutput,
-	Events,
-	Input as BaseInput,
-	Options as BaseOptions,
-	Output as BaseOutput,
-	Verdict,
-} from "./base/events.ts";
+import type * as Base from "./base/events.ts";
 import type { Fault } from "./links/penalty-scores.ts";
 import type { AnyMessage, MessageType, SharedMessage } from "./messages/kinds.ts";
 import type { Received } from "./messages/parse.ts";
 
-export interface NodeOptions extends Omit<BaseOptions, "assumedAlive"> {
+export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	/** The node's Ed25519 public key. Null: it signs nothing, and asks no peer for a proof. */
 	readonly key: string | null;
-	/** HOST:PORT at which others can dial this node. If it is null, they can only guess, and only on the same machine. */
+	/** HOST:PORT at which others can dial this node. If it is null, they can only guess that its id is its port. */
 	readonly advertise: string | null;
 	/** The addresses of the configured peers, HOST:PORT. */
 	readonly peers: readonly string[];
 	/** How many links the node opens to learned addresses; default: DIALLED_LINKS. */
 	readonly links?: number;
-	/** The same over the DHT; default: DHT_LINKS. */
+	/** The minimum and maximum number of links over the DHT; default: DHT_LINKS. */
 	readonly dhtLinks?: { readonly least: number; readonly most: number };
 }
 
-export interface NodeDependencies extends Omit<BaseDependencies, "rules"> {
-	/** The estimated time to test a claim; 0 if it is only looked up. */
+export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
+	/** The estimated time to test a claim; 0 if the test would take too long, so that the list of known primes decides. */
 	readonly secondsPerCheck: (exponent: number) => number;
 	/** How much evidence there is that this key found the prime, from 0 up. By default there is none. */
 	readonly evidenceFor?: (exponent: number, key: string) => number;
+	/** Returns 32 random bytes in base64url, for a peer to sign. */
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */
 	readonly sign: (text: string) => string;
@@ -46,26 +38,13 @@ export interface NodeDependencies extends Omit<BaseDependencies, "rules"> {
 /** How a link reaches the other node: directly, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */
 export type LinkPath = "tcp" | "punched" | "relayed";
 
-export interface LinkOpened {
+export interface LinkOpened extends ConnectionInfo {
 	readonly link: number;
-	readonly direction: "dialled" | "accepted";
-	/** HOST:PORT, as dialled, or of the remote end of an accepted link. */
-	readonly address: string;
-	/** The remote host alone, to which penalty points are assigned. */
-	readonly host: string;
 	readonly loopback: boolean;
-	/** For an encrypted connection: a value that only its two ends can derive from it. */
-	readonly binding?: string | undefined;
-	/** For a link over the DHT: the key of the other end, which the connection itself has proved. */
-	readonly swarmKey?: string | undefined;
-	/** For a browser: the name that its user has chosen. Anybody can claim any name. */
-	readonly name?: string | undefined;
-	/** Whether another node relays the connection. The host is then that of the relay, which is not responsible for the messages. */
-	readonly isRelayed?: boolean | undefined;
 }
 
 export interface RestoredNode {
-	readonly primes: readonly AcceptedPrime[];
+	readonly primes: readonly Base.AcceptedPrime[];
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
 }
 
@@ -74,23 +53,25 @@ export type NodeInput =
 	| { readonly type: "start"; readonly restored: RestoredNode }
 	| { readonly type: "opened"; readonly opened: LinkOpened }
 	| { readonly type: "dial-failed"; readonly address: string; readonly reason: string }
-	/** A search in the DHT has found these addresses, dht:KEY, of other nodes. isBack: before it this node itself was offline. */
+	/** A search of the DHT found other nodes, as dht:KEY. isBack: this node was offline before the search. */
 	| { readonly type: "addresses-found"; readonly addresses: readonly string[]; readonly isBack: boolean }
 	| { readonly type: "received"; readonly link: number; readonly received: Received }
 	| { readonly type: "closed"; readonly link: number; readonly reason: string }
 	/** Answers "verify". */
 	| { readonly type: "verified"; readonly id: number; readonly isValid: boolean }
+	/** The shared search wants this message sent. */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly payload: SharedPayload }
 	/** The shared search received something with an invalid signature on this link. */
 	| { readonly type: "bad-signature"; readonly link: number }
-	/** A user starts a test broadcast: a PRIME of 2^2 - 1, which every node knows. Without ttl it travels as far as a find. */
+	/** A user starts a test broadcast: a PRIME of 2^2 - 1, which every node knows. The default ttl is that of a real find. */
 	| { readonly type: "rumour"; readonly ttl?: number }
 	/** Answers "check". */
-	| { readonly type: "verdict"; readonly exponent: number; readonly verdict: Verdict }
+	| { readonly type: "verdict"; readonly exponent: number; readonly verdict: Base.Verdict }
 	/** The search has found a Mersenne prime. isOutOfOrder: the shared search found it, which does not test exponents strictly in order. */
 	| { readonly type: "found"; readonly exponent: number; readonly isOutOfOrder?: boolean }
+	/** The shared search has confirmed a prime that another node published. */
 	| { readonly type: "confirmed"; readonly exponent: number }
-	| Extract<BaseInput, { readonly type: "timer" | "search-ended" | "sleep" | "wake-up" | "reset" }>;
+	| Extract<Base.Input, { readonly type: "timer" | "search-ended" | "sleep" | "wake-up" | "reset" }>;
 
 /** A link, and the id of the node at its other end. Until that node has sent its id, this is the dialled port. */
 export interface Recipient {
@@ -98,28 +79,25 @@ export interface Recipient {
 	readonly peer: number;
 }
 
-/** A reason to keep a link: it brought new and correct information, or answered a PING after this time. */
-type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
-
 /** The outputs are performed in order. */
 export type NodeOutput =
-	| Extract<BaseOutput, { readonly type: "record" | "search" | "stop-search" }>
+	| Extract<Base.Output, { readonly type: "record" | "search" | "stop-search" }>
 	/** A peer claims that 2^exponent - 1 is prime: find out, without waiting for long tests. Answered by "verdict". */
 	| { readonly type: "check"; readonly exponent: number }
 	/** Queue the message on each of the links; ignore links that are closed. Messages on one link keep their order. */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
 	/**
-	 * Connect to HOST:PORT, or to dht:KEY over the DHT. Answered by "opened" or "dial-failed". learnedFrom: how near the node is that named the address; null
-	 * if the operator did. A host name must not resolve to a nearer address.
+	 * Connect to HOST:PORT, or to dht:KEY over the DHT. Answered by "opened" or "dial-failed". learnedFrom: where the peer that supplied the address is; null
+	 * for a configured address. A host name must not resolve to anything closer than that peer, such as loopback for a peer on the internet.
 	 */
 	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
 	/** The peer has sent a valid message: allow long lines on the link, and stop counting it as silent. */
 	| { readonly type: "trust"; readonly link: number }
 	/** Close the link after sending what was queued before; read nothing more. Answered by "closed". */
 	| { readonly type: "close-link"; readonly link: number; readonly reason: string }
-	/** A reason to keep the link when there are too many. */
+	/** Protect the link from being evicted when there are too many. */
 	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
-	/** Refuse connections from this host for this time. */
+	/** Refuse new connections from this host for forMs. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
 	/** A valid message was received. For display only. */
 	| { readonly type: "message-received"; readonly message: AnyMessage; readonly duplicate: boolean }
@@ -135,7 +113,8 @@ export type NodeOutput =
 	| { readonly type: "fault"; readonly link: number; readonly peer: number | null; readonly fault: Fault }
 	| NodeEventOutput;
 
-interface NodeEvents extends Events {
+/** The events for the log, with their fields. These names are public: "fault" means protocol violation, and "rumour" means test broadcast. */
+interface NodeEvents extends Base.Events {
 	/** way, key: only for a link over the DHT. */
 	readonly "link-opened": {
 		readonly peer: number;
@@ -148,9 +127,9 @@ interface NodeEvents extends Events {
 	readonly "dial-failed": { readonly address: string; readonly reason: string };
 	/** The first failed dial of a configured peer since it was last connected. */
 	readonly "peer-missed": { readonly address: string; readonly reason: string };
-	readonly "claim-queued": ClaimFacts & { readonly forwarder: number };
-	/** Never reported: every claim has room. It stays because the texts of released log lines stay defined. */
-	readonly "claim-dropped": ClaimFacts & { readonly forwarder: number };
+	readonly "claim-queued": Base.ClaimFacts & { readonly forwarder: number };
+	/** No longer emitted. It remains defined because its log line is part of the public interface. */
+	readonly "claim-dropped": Base.ClaimFacts & { readonly forwarder: number };
 	readonly "first-fault": { readonly peer: number | null; readonly address: string } & Fault;
 	readonly banned: { readonly host: string; readonly minutes: number };
 	readonly "key-proved": { readonly peer: number; readonly key: string };
@@ -161,7 +140,7 @@ interface NodeEvents extends Events {
 }
 
 export type NodeEventName = keyof NodeEvents;
-type NodeEventOutput = EventOutput<NodeEvents>;
+type NodeEventOutput = Base.EventOutput<NodeEvents>;
 
 export function event<Name extends NodeEventName>(name: Name, facts: NodeEvents[Name]): NodeEventOutput {
 	return { type: "event", event: name, facts } as NodeEventOutput;

@@ -1,103 +1,84 @@
-// Authenticates PRIMEs. A PRIME signed by its originator is authentic no matter which peer forwarded it. Its signature is checked before the base
-// protocol sees the message.
+// Authenticates PRIME messages. A PRIME signed by its originator is authentic no matter which peer forwarded it. This class remembers which key belongs to
+// which peer, gives the base protocol identity rules that take signatures into account, and tracks the signatures that are being verified. Verification is
+// asynchronous: the output "verify" requests it, and node.ts receives the answer as the input "verified".
 import { dropOldest } from "../common/drop-oldest.ts";
-import type { Message, Prime } from "./base/messages.ts";
-import type { Originator, Rules } from "./base/events.ts";
+import type { Rules } from "./base/events.ts";
 import type { NodeDependencies, NodeOptions, NodeOutput } from "./events.ts";
-import { CLAIMS_MAX, PENDING_SIGNATURES_MAX } from "./limits.ts";
+import { MAX_CLAIMS, MAX_PENDING_SIGNATURES } from "./limits.ts";
 import type { Signature } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { isSigned, type PrimeMessage, primeText, type SignedPrimeMessage } from "./messages/kinds.ts";
 
-/** A signature that is being checked: that of a PRIME, or, if prime is null, the one by which the peer on this link proves its key. */
-interface PendingCheck {
+interface Verification {
 	readonly link: PeerLink;
-	readonly prime: PrimeMessage | null;
+	/** The signed message; null if the signature is the PROOF by which the peer on this link proves its key. */
+	readonly prime: SignedPrimeMessage | null;
 }
 
 export class Keys {
 	readonly rules: Rules;
-	/** The key that each peer has proved or used for signing a PRIME. */
-	readonly #ofPeers = new Map<number, string>();
-	/** The highest PRIME signed by each key, if it may be the largest prime. Evidence that this key found it may arrive later. */
+	/** By peer id: the key that the peer has proved or has signed a PRIME with. node.ts removes a peer when it is evicted. */
+	readonly peerKeys = new Map<number, string>();
+	/** By key: its highest PRIME, if that may be the largest prime. Evidence that this key was the finder may still arrive. */
 	readonly #highestSigned = new Map<string, PrimeMessage>();
-	readonly #pending = new Map<number, PendingCheck>();
-	#latestId = 0;
+	readonly #pending = new Map<number, Verification>();
+	#lastRequestId = 0;
 	readonly #emit: (output: NodeOutput) => void;
 
-	constructor(
-		options: Pick<NodeOptions, "key" | "advertise">,
-		dependencies: Pick<NodeDependencies, "sign" | "evidenceFor">,
-		emit: (output: NodeOutput) => void,
-	) {
-		const { key, advertise } = options;
+	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
+		const scoreOf = (message: PrimeMessage): number => (isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0);
 		this.#emit = emit;
 		this.rules = {
-			precedes: (one: PrimeMessage, other: PrimeMessage) => outranks(one, other, evidenceFor),
-			// A signed message is remembered by its key, so that unsigned messages with the same ids cannot suppress it.
-			originatorOf: (message: Message): Originator =>
-				message.msg_type === "PRIME" && isSigned(message) ? message.msg_originator_key : message.msg_originator,
+			// More evidence that the key found the prime wins, and any signature wins over none. Among equals, the lower id wins.
+			takesPrecedence: (a, b) => (scoreOf(a) - scoreOf(b) || b.msg_originator - a.msg_originator) > 0,
+			// A signed message is remembered by its key, so that an unsigned forgery with the same ids cannot make it look like a duplicate.
+			originatorOf: (message) => (message.msg_type === "PRIME" && isSigned(message) ? message.msg_originator_key : message.msg_originator),
 			mayBeFromOriginator: (message: PrimeMessage) => {
-				const known = this.#ofPeers.get(message.msg_originator);
-				return known === undefined || known === message.msg_originator_key;
+				const peerKey = this.peerKeys.get(message.msg_originator);
+				return peerKey === undefined || peerKey === message.msg_originator_key;
 			},
-			complete: (message: Prime): PrimeMessage => {
-				const own = advertise === null ? message : { ...message, msg_originator_addr: advertise };
-				return key === null ? own : { ...own, msg_originator_key: key, msg_originator_sig: sign(primeText(own, key)) };
+			addOptionalFields: (message): PrimeMessage => {
+				const prime = advertise === null ? message : { ...message, msg_originator_addr: advertise };
+				return key === null ? prime : { ...prime, msg_originator_key: key, msg_originator_sig: sign(primeText(prime, key)) };
 			},
 		};
 	}
 
-	/** The peer has this key, for as long as it is in the peer list. */
-	learned(peer: number, key: string | null | undefined): void {
-		if (key !== null && key !== undefined) this.#ofPeers.set(peer, key);
-	}
-
-	evicted(peer: number): void {
-		this.#ofPeers.delete(peer);
-	}
-
 	reset(): void {
-		this.#ofPeers.clear();
+		this.peerKeys.clear();
 		this.#highestSigned.clear();
 	}
 
-	/** Remembers a PRIME with a valid signature. largest: the largest prime known here. */
-	noteSigned(message: PrimeMessage, largest: number): void {
-		const key = message.msg_originator_key!;
-		if (message.data >= Math.max(largest, this.#highestSigned.get(key)?.data ?? 0)) this.#highestSigned.set(key, message);
-		dropOldest(this.#highestSigned, CLAIMS_MAX);
+	/** Remembers a PRIME with a valid signature, unless it is below the largest known prime. */
+	rememberSigned(message: SignedPrimeMessage, largestExponent: number): void {
+		const key = message.msg_originator_key;
+		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0)) this.#highestSigned.set(key, message);
+		dropOldest(this.#highestSigned, MAX_CLAIMS);
 	}
 
-	/** The remembered PRIMEs of this exponent, one of each key. */
-	signedFor(exponent: number): PrimeMessage[] {
+	/** The remembered PRIMEs for this exponent, at most one per key. */
+	signedPrimesFor(exponent: number): PrimeMessage[] {
 		return [...this.#highestSigned.values()].filter(({ data }) => data === exponent);
 	}
 
-	/** Has the signature of a PRIME checked. If too many are waiting, the message is dropped. */
-	checkPrime(link: PeerLink, prime: SignedPrimeMessage): void {
+	/** Requests verification of a PRIME's signature. If too many requests are pending, the message is dropped. */
+	verifyPrime(link: PeerLink, prime: SignedPrimeMessage): void {
 		const { msg_originator_key: key, msg_originator_sig: sig } = prime;
-		if (this.#pending.size < PENDING_SIGNATURES_MAX) this.check(link, { key, text: primeText(prime, key), sig }, prime);
+		if (this.#pending.size < MAX_PENDING_SIGNATURES) this.verify(link, { key, text: primeText(prime, key), sig }, prime);
 		else this.#emit({ type: "dropped", link: link.opened.link, msg_type: "PRIME" });
 	}
 
-	/** Has a signature checked. The input "verified" answers it. */
-	check(link: PeerLink, signature: Signature, prime: PrimeMessage | null = null): void {
-		this.#pending.set(++this.#latestId, { link, prime });
-		this.#emit({ type: "verify", id: this.#latestId, ...signature });
+	verify(link: PeerLink, signature: Signature, prime: SignedPrimeMessage | null = null): void {
+		const id = ++this.#lastRequestId;
+		this.#pending.set(id, { link, prime });
+		this.#emit({ type: "verify", id, ...signature });
 	}
 
-	answered(id: number): PendingCheck | undefined {
-		const pending = this.#pending.get(id);
+	/** Removes and returns the request that a "verified" input answers. */
+	takePending(id: number): Verification | undefined {
+		const verification = this.#pending.get(id);
 		this.#pending.delete(id);
-		return pending;
+		return verification;
 	}
-}
-
-/** Whether the originator of `one` is credited: by more evidence that its key found the prime, then by a signature, then by the lower id. */
-function outranks(one: PrimeMessage, other: PrimeMessage, evidenceFor: (exponent: number, key: string) => number): boolean {
-	const scoreOf = (message: PrimeMessage): number => (isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0);
-	const difference = scoreOf(one) - scoreOf(other);
-	return difference === 0 ? one.msg_originator < other.msg_originator : difference > 0;
 }

@@ -16,7 +16,7 @@ export interface Prime extends Header {
 }
 
 interface Header {
-	/** The number of the message. Each originator counts its own. */
+	/** A sequence number. Each originator numbers its own messages. */
 	readonly msg_id: number;
 	/** The node that sent this copy. */
 	readonly msg_forwarder: number;
@@ -28,7 +28,7 @@ interface Header {
 
 /** The state of the node when the message arrives. */
 export interface State {
-	/** Its id: its port, unless it was given another one. */
+	/** The node's id: its port, unless it was given another id. */
 	readonly id: number;
 	/** The ids of its peers. */
 	readonly peers: readonly number[];
@@ -36,7 +36,7 @@ export interface State {
 	readonly biggest_prime: number;
 	/** The id of the node that found it. */
 	readonly biggest_prime_sender: number;
-	/** The msg_id of its next message. It increases by itself with each message that the node sends. */
+	/** The msg_id of its next message. It increases automatically with each message that the node sends. */
 	readonly msg_id: number;
 	/** Whether this message was remembered before, by its originator and msg_id, or is the node's own. */
 	readonly hasSeen: (message: Message) => boolean;
@@ -44,13 +44,13 @@ export interface State {
 
 /** The actions are performed in order. */
 export type Action =
-	/** The peer was last seen now: the forwarder of the message, or the originator of a PRIME, which becomes a peer by this. */
+	/** Marks a node as seen just now, and adds it to the peers if it is new. It must be the forwarder of the message, or the originator of a PRIME. */
 	| { readonly do: "hear"; readonly peer: number }
 	/** From now on this message counts as seen. */
 	| { readonly do: "remember" }
 	/** Sends a message to peers by their ids. Peers without a connection are skipped. The node's own messages get the next msg_id. */
 	| { readonly do: "send"; readonly to: readonly number[]; readonly message: Message }
-	/** The exponent is now the largest, found by the sender. The node checks this first. */
+	/** Accepts the exponent as the largest prime, found by the sender. The node verifies the prime before this takes effect. */
 	| { readonly do: "believe"; readonly exponent: number; readonly sender: number };
 
 /** A pure function: the same state and message always give the same actions. */

@@ -2,39 +2,38 @@
 // actions are performed, or none at all. The text of each error names the mistake to the author of the function.
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../search/record.ts";
+import { READERS as BASE_READERS } from "./base/messages.ts";
 import type { Action, Message, Respond, State } from "./respond.ts";
 import { parseMessage } from "./messages/parse.ts";
 
-/** How engines report an assignment to a frozen object. */
+/** How JavaScript engines report an assignment to a frozen object. */
 const READ_ONLY = /read.?only|not extensible/i;
 
-/**
- * Calls the function, which cannot change the node's own copy of the message. Returns copies of its actions. Throws what the function throws, or an Error
- * that describes the first invalid action.
- */
+/** Calls the function with a frozen copy of the message, and returns validated copies of its actions. Throws if the function does, or an action is invalid. */
 export function actionsOf(respond: Respond, state: State, message: Message): readonly Action[] {
 	const actions: unknown = respond(state, Object.freeze({ ...message }));
-	if (actions instanceof Promise) throw new Error("it returns a promise: it may not wait for anything");
+	if (actions instanceof Promise) throw new Error("it returns a promise: it must not be async");
 	if (!Array.isArray(actions)) throw new Error(`it returns ${shown(actions)}, not a list of actions`);
-	return actions.map((action: unknown) => validAction(action, message));
+	return actions.map((action: unknown) => parseAction(action, message));
 }
 
-/** What to tell the author of a function that threw this. */
+/** Adds advice to the message of an error that the function threw, if the error came from modifying the frozen message. */
 export function explained(reason: string): string {
 	return READ_ONLY.test(reason) ? `${reason}: a message cannot be changed; send a changed copy, such as { ...message, ttl: 1 }` : reason;
 }
 
+/** Formats any value for an error message. */
 export function shown(value: unknown): string {
 	return attempt(() => JSON.stringify(value), undefined) ?? String(value);
 }
 
-function validAction(action: unknown, message: Message): Action {
+function parseAction(action: unknown, message: Message): Action {
 	if (typeof action !== "object" || action === null || !("do" in action)) throw new Error(`${shown(action)} is not an action`);
-	const given: Readonly<Record<string, unknown>> = { ...action };
+	const fields: Readonly<Record<string, unknown>> = { ...action };
 	const isPrime = message.msg_type === "PRIME";
-	switch (given["do"]) {
+	switch (fields["do"]) {
 		case "hear": {
-			const peer = given["peer"];
+			const peer = fields["peer"];
 			if (peer !== message.msg_forwarder && !(isPrime && peer === message.msg_originator))
 				throw new Error(`${shown(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`);
 			return { do: "hear", peer };
@@ -42,13 +41,13 @@ function validAction(action: unknown, message: Message): Action {
 		case "remember":
 			return { do: "remember" };
 		case "send": {
-			const to = given["to"];
+			const to = fields["to"];
 			if (!Array.isArray(to) || !to.every((peer) => Number.isSafeInteger(peer)))
 				throw new Error(`${shown(action)}: "to" must be a list of node ids`);
-			return { do: "send", to: [...new Set<number>(to)], message: validMessage(given["message"]) };
+			return { do: "send", to: [...new Set<number>(to)], message: parseMessageToSend(fields["message"]) };
 		}
 		case "believe": {
-			const { exponent, sender } = given;
+			const { exponent, sender } = fields;
 			if (!isPrime) throw new Error(`${shown(action)}: only a PRIME announces a prime`);
 			if (!isCount(exponent) || exponent < 2 || !isCount(sender)) throw new Error(`${shown(action)}: exponent and sender must be numbers`);
 			return { do: "believe", exponent, sender };
@@ -58,12 +57,9 @@ function validAction(action: unknown, message: Message): Action {
 	}
 }
 
-function validMessage(message: unknown): Message {
-	const read = parseMessage(shown(message));
-	if (read.kind === "fault") throw new Error(`${shown(message)} is not a valid message: ${Object.values(read.fault).join(" ")}`);
-	if (read.kind === "message") {
-		const { message: sent } = read;
-		if (sent.msg_type === "PING" || sent.msg_type === "PONG" || sent.msg_type === "PRIME") return sent;
-	}
+function parseMessageToSend(message: unknown): Message {
+	const parsed = parseMessage(shown(message));
+	if (parsed.kind === "fault") throw new Error(`${shown(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
+	if (parsed.kind === "message" && BASE_READERS.has(parsed.message.msg_type)) return parsed.message as Message;
 	throw new Error(`${shown(message)} is not a PING, PONG or PRIME`);
 }

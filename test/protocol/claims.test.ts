@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { Prime } from "../../src/protocol/base/messages.ts";
 import { Claims } from "../../src/protocol/claims.ts";
-import { CLAIMS_MAX, LONGEST_CHECK_SECONDS, UNVERIFIED_CLAIMS_MAX } from "../../src/protocol/limits.ts";
+import { MAX_CLAIMS, LONGEST_CHECK_SECONDS, UNVERIFIED_CLAIMS_MAX } from "../../src/protocol/limits.ts";
 import { exponentsAbove, isKnown, LIST_COMPLETE_TO } from "../../src/search/exponents.ts";
 
 function prime(exponent: number, originator: number): Prime {
@@ -17,7 +17,7 @@ function secondsPerCheck(exponent: number): number {
 
 function createClaims(): Claims {
 	const primes = { isVerified: (exponent: number) => exponent === 2, largest: { exponent: 2, finder: 1, message: null }, testedUpTo: 2 };
-	return new Claims({ primes, precedes: (one, other) => one.msg_originator < other.msg_originator, secondsPerCheck });
+	return new Claims({ primes, takesPrecedence: (one, other) => one.msg_originator < other.msg_originator, secondsPerCheck });
 }
 
 describe("announced primes", () => {
@@ -46,7 +46,7 @@ describe("announced primes", () => {
 		expect(claims.next()).toEqual({ exponent: 216_091, verdict: null });
 		let count = 0;
 		for (const exponent of exponentsAbove(300_000)) {
-			if (++count > 2 * CLAIMS_MAX) break;
+			if (++count > 2 * MAX_CLAIMS) break;
 			if (isKnown(exponent)) continue;
 			claims.add(prime(exponent, 66));
 			expect(claims.next()).toEqual({ exponent, verdict: "composite" });
@@ -61,12 +61,12 @@ describe("announced primes", () => {
 		expect(claims.next()).toEqual({ exponent: 136_279_841, verdict: "known" });
 		claims.decide(136_279_841, "known");
 		const first = LIST_COMPLETE_TO + 1;
-		for (let exponent = first; exponent < first + CLAIMS_MAX + 10; exponent++) {
+		for (let exponent = first; exponent < first + MAX_CLAIMS + 10; exponent++) {
 			claims.add(prime(exponent, 5));
 			expect(claims.next()).toEqual({ exponent, verdict: "unverified" });
 			claims.decide(exponent, "unverified");
 		}
-		const last = first + CLAIMS_MAX + 10;
+		const last = first + MAX_CLAIMS + 10;
 		expect(claims.unverified.map(({ data }) => data)).toEqual(
 			Array.from({ length: UNVERIFIED_CLAIMS_MAX }, (_, index) => last - UNVERIFIED_CLAIMS_MAX + index),
 		);

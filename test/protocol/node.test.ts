@@ -1,7 +1,7 @@
 // Tests of a node that need more messages than a conversation has lines: floods and full tables.
 import { describe, expect, it } from "vitest";
 import type { NodeOutput } from "../../src/protocol/events.ts";
-import { CATCH_UP_EVERY_MS, PEERS_MAX, PEERS_BY_GOSSIP_MAX } from "../../src/protocol/base/limits.ts";
+import { CATCH_UP_EVERY_MS, PEERS_MAX, MAX_INDIRECT_PEERS } from "../../src/protocol/base/limits.ts";
 import { FORWARD_RATE, PRIME_RATE } from "../../src/protocol/limits.ts";
 import type { AnyMessage, MessageOf } from "../../src/protocol/messages/kinds.ts";
 import { Node } from "../../src/protocol/node.ts";
@@ -118,7 +118,7 @@ describe("a node", () => {
 		const crowded = node();
 		open(crowded, 0, 1);
 		for (let name = 0; name < PRIME_RATE.burst; name++) receive(crowded, 0, 1, prime(name, 100_000 + name, 2));
-		expect(crowded.base.peers.size).toBe(PEERS_BY_GOSSIP_MAX);
+		expect(crowded.base.peers.size).toBe(MAX_INDIRECT_PEERS);
 		let link = 2;
 		let outputs: NodeOutput[] = [];
 		for (; crowded.base.peers.size < PEERS_MAX; link++) {

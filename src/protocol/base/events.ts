@@ -1,4 +1,5 @@
-// The interface of a node of the base protocol: its options, inputs and outputs, and the events that it reports.
+// The interface of BaseNode (node.ts), which implements the base protocol: PING, PONG and PRIME, as in docs/PROTOCOL.md. The node does no I/O, so everything
+// that happens to it is an Input, and everything that it wants done is an Output. A "claim" is a peer's PRIME message whose exponent is yet to be verified.
 import type { Message, Prime } from "./messages.ts";
 import type { Routine, Timing } from "./routines.ts";
 
@@ -10,8 +11,9 @@ export interface Options {
 	/** The ttl of this node's own PRIMEs. */
 	readonly primeTtl: number;
 	readonly timing: Timing;
+	/** Whether the node searches for primes itself. */
 	readonly searches: boolean;
-	/** Configured peers. They are assumed to be alive until they are stale. */
+	/** The ids of configured peers. They start out on the peer list, and are evicted if they stay silent. */
 	readonly assumedAlive: readonly number[];
 }
 
@@ -28,22 +30,21 @@ export interface Dependencies {
  * signature checks.
  */
 export interface Rules {
-	/** Of two PRIMEs with the same exponent: whether the originator of the first one is credited. In the base protocol the lower id is. */
-	readonly precedes: (one: Prime, other: Prime) => boolean;
-	/** The name under which messages of an originator are remembered: in the base protocol its id. */
+	/** Two nodes announced the same prime: whether the originator of `a` is credited rather than that of `b`. */
+	readonly takesPrecedence: (a: Prime, b: Prime) => boolean;
+	/** What identifies the originator when duplicates are detected. */
 	readonly originatorOf: (message: Message) => Originator;
-	/** Whether the message may really come from its originator: in the base protocol always true. */
+	/** Returns false if the message is known to impersonate its originator. */
 	readonly mayBeFromOriginator: (message: Prime) => boolean;
-	/** Adds optional fields to this node's own PRIMEs: in the base protocol none. */
-	readonly complete: (message: Prime) => Prime;
+	/** Completes one of this node's own PRIMEs. */
+	readonly addOptionalFields: (message: Prime) => Prime;
 }
 
-/** The rules of the base protocol: of several finders, the one with the lowest id is credited. */
 export const BASE_RULES: Rules = {
-	precedes: (one, other) => one.msg_originator < other.msg_originator,
+	takesPrecedence: (a, b) => a.msg_originator < b.msg_originator,
 	originatorOf: ({ msg_originator }) => msg_originator,
 	mayBeFromOriginator: () => true,
-	complete: (message) => message,
+	addOptionalFields: (message) => message,
 };
 
 export type Originator = number | string;
@@ -63,7 +64,7 @@ export type Verdict = "prime" | "known" | "composite" | "unverified";
 export type Input =
 	/** The first input. Only claims and verdicts from an earlier run may precede it. */
 	| { readonly type: "start" }
-	/** The time of timerAt() has come. If it has not, this does nothing. */
+	/** Due at the time that timerAt() returns. Does nothing if it comes early. */
 	| { readonly type: "timer" }
 	/** The peer sent a message that the base protocol does not know, which shows that it is alive. */
 	| { readonly type: "alive"; readonly peer: number }
@@ -78,9 +79,9 @@ export type Input =
 	| { readonly type: "found"; readonly exponent: number }
 	/** The search has ended. The next run of the generate routine starts it again. */
 	| { readonly type: "search-ended" }
-	/** A claim that did not arrive as a new PRIME. It counts at once if the exponent is verified, and is checked otherwise. */
+	/** Considers a claim without forwarding it: it is accepted at once if the exponent is already verified, and checked otherwise. */
 	| { readonly type: "claim"; readonly claim: Prime }
-	/** The result of a check. */
+	/** The answer to the output "check". */
 	| { readonly type: "verdict"; readonly claim: Prime; readonly verdict: Verdict }
 	| { readonly type: "sleep" }
 	| { readonly type: "wake-up" }
@@ -88,7 +89,7 @@ export type Input =
 
 /** Outputs must be performed in the given order. */
 export type Output =
-	/** An answer is sent over the link on which the message arrived. */
+	/** Send the message to these peers. A reply must use the link on which the request arrived. */
 	| { readonly type: "send"; readonly to: readonly number[]; readonly message: Message }
 	/** Store this prime. Write-ahead: it must be durable before any later message that depends on it is sent. */
 	| ({ readonly type: "record" } & AcceptedPrime)
@@ -101,15 +102,15 @@ export type Output =
 	| { readonly type: "learned"; readonly message: Prime }
 	/** The quick check refuted the claim in the message. */
 	| { readonly type: "refuted"; readonly message: Prime }
-	/** This node could not receive anything for this time, which must not count as silence of its peers. */
+	/** This node could not receive anything for forMs, which must not count as silence of its peers. */
 	| { readonly type: "suspended"; readonly forMs: number }
-	/** A routine runs. With "evict", silent links must be closed, too. */
+	/** A periodic routine is about to run. For "evict", the caller should also close its silent links. */
 	| { readonly type: "runs"; readonly routine: Routine }
 	/** A message was received: for the message log. */
 	| { readonly type: "message-received"; readonly message: Message; readonly duplicate: boolean }
 	| EventOutput<Events>;
 
-/** The result of an input without outputs. Shared by all of them, so that such an input needs no new array. Never add to it. */
+/** Returned for every input that has no outputs, to avoid allocating an array. Never modify it. */
 export const NO_OUTPUTS: never[] = [];
 
 /** Events for the log and the page, with their data. */
@@ -117,7 +118,7 @@ export interface Events {
 	readonly "peer-joined": { readonly peer: number; readonly peers: number };
 	readonly "peer-evicted": { readonly peer: number; readonly silent_seconds: number };
 	readonly "largest-prime": PrimeFacts;
-	/** Two nodes found the same prime, and the credit went to the other one. */
+	/** Two nodes found the same prime, and the credit has moved to this originator. */
 	readonly "finder-settled": PrimeFacts;
 	/** This node found a prime that nobody had announced to it. */
 	readonly "prime-found": { readonly exponent: number; readonly msg_id: number; readonly ttl: number };
@@ -132,6 +133,7 @@ export interface Events {
 
 export type ClaimFacts = Readonly<Record<"exponent" | "originator", number>>;
 export type PrimeFacts = ClaimFacts & Readonly<Record<"forwarder" | "ttl" | "msg_id", number>>;
+/** Turns a table such as Events into a union with one output for each event. */
 export type EventOutput<Table> = {
 	readonly [Name in keyof Table]: { readonly type: "event"; readonly event: Name; readonly facts: Table[Name] };
 }[keyof Table];

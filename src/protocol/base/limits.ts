@@ -1,6 +1,6 @@
-// The limits and periods of the base protocol, with their reasons. Many are defaults of options.
+// The limits and intervals of the base protocol (docs/PROTOCOL.md), with their reasons. Many are the defaults of command-line options.
 
-/** Periods of the protocol: search every 10 s, ping every 5 s, and every 1 s evict peers that have been silent for more than 10 s. */
+/** A node searches every 10 s and pings every 5 s. Every second it evicts the peers that have been silent for more than 10 s. */
 export const GENERATE_EVERY_MS = 10_000;
 export const PING_EVERY_MS = 5_000;
 export const EVICT_EVERY_MS = 1_000;
@@ -10,27 +10,26 @@ export const START_JITTER_MS = 2_000;
 /** How often a node sends its largest prime to one peer, so that it also reaches nodes beyond the three hops of the flood. */
 export const CATCH_UP_EVERY_MS = 30_000;
 
-/** The ttl of the protocol: forwarded twice, three hops. */
+/** The time to live of a new PRIME: it is forwarded twice, so it travels three hops. */
 export const PRIME_TTL = 2;
 /** A message with a larger ttl is a protocol violation. */
 export const VALID_TTL_MAX = 64;
 /** Room for a DNS name of 253 characters and a port. */
-export const ADDRESS_CHARACTERS = 262;
+export const MAX_ADDRESS_LENGTH = 262;
 /** How many characters of an unknown message type are logged. */
-export const TYPE_CHARACTERS = 32;
+export const MAX_LOGGED_TYPE_LENGTH = 32;
 
-/** If a wake-up is later than this, the process was suspended, and that time does not count as silence of peers. The usual delay on a busy machine is shorter. */
+/** A timer that fires later than this means that the process was suspended, and the peers are not blamed for that time. A busy machine delays timers less. */
 export const SUSPENDED_MS = 500;
 
-/** Messages of one originator that are remembered: what a peer sends in 10 minutes of pings and pongs. */
-export const SEEN_MESSAGES_MAX = 256;
+/** How many messages of one originator are remembered to detect duplicates: what a peer sends in 10 minutes of pings and pongs. */
+export const MAX_SEEN_PER_ORIGINATOR = 256;
 /** Originators whose messages are remembered: as many as there may be peers. This takes up to 14 MB. */
-export const ORIGINATORS_MAX = 1_024;
+export const MAX_ORIGINATORS = 1_024;
 
-/** The longest list of peers. */
 export const PEERS_MAX = 1_024;
-/** How many of them may be known only from forwarded messages. The rest is reserved for nodes with a link, of which there are at most 128. */
-export const PEERS_BY_GOSSIP_MAX = PEERS_MAX - 128;
+/** Once the peer list is this long, nodes that are known only from forwarded messages are not added. The rest is reserved for 128 connected nodes. */
+export const MAX_INDIRECT_PEERS = PEERS_MAX - 128;
 
-/** Two nodes that find a prime within this time did so independently: the announcement takes some seconds. */
+/** Two nodes that announce the same prime within this time count as having found it independently, because an announcement takes seconds to spread. */
 export const FOUND_TOGETHER_MS = 30_000;

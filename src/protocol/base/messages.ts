@@ -1,8 +1,8 @@
-// Parses the messages of the base protocol: one JSON object for each line, with six fields. Copies only known fields, each after checking its type and range.
-// Never throws: errors of a peer are return values.
-import { ADDRESS_CHARACTERS, VALID_TTL_MAX, TYPE_CHARACTERS } from "./limits.ts";
+// Parses the messages of the base protocol: one JSON object per line, with six fields. Copies only known fields, each after checking its type and range.
+// Never throws: an invalid line is returned as a "fault", a protocol violation by the peer.
+import { MAX_ADDRESS_LENGTH, VALID_TTL_MAX, MAX_LOGGED_TYPE_LENGTH } from "./limits.ts";
 
-/** The fields of every message but its type and data. */
+/** The fields that every message has besides its type and data. */
 export interface Envelope {
 	/** The originator's auto-incrementing message counter. */
 	readonly msg_id: number;
@@ -31,22 +31,22 @@ export interface Prime extends Enveloped<"PRIME", number> {
 
 export type Message = Probe | Prime;
 
-/** A parsed JSON object whose envelope is valid and whose other fields are unchecked. */
+/** A parsed JSON object. By the time a Reader gets it, the envelope has been checked, but no other field has. */
 export type Wire = Readonly<Record<string, unknown>> & Envelope;
 
 /** The name of a field that is missing, of the wrong type or out of its range. */
 export type BadField = string;
 
 /** Builds a message of one type, or returns the name of a bad field. */
-export type Reader<Read> = (wire: Wire) => Read | BadField;
+export type Reader<Parsed> = (wire: Wire) => Parsed | BadField;
 
 export type LineFault = { readonly code: "not-json" | "not-an-object" } | { readonly code: "bad-field"; readonly field: BadField };
 
-export type Received<Read, Fault = LineFault> =
-	| { readonly kind: "message"; readonly message: Read }
-	/** An unknown type, as of a newer protocol: it shows that its sender is alive and is otherwise ignored. */
+export type Received<Parsed, Fault = LineFault> =
+	| { readonly kind: "message"; readonly message: Parsed }
+	/** A message of an unknown type, perhaps from a newer version. It shows that its sender is alive, and is otherwise ignored. */
 	| { readonly kind: "unknown"; readonly type: string; readonly forwarder: number }
-	/** unread: the type and sender of the message, if only its data is wrong. */
+	/** unread: set if the type is known and the envelope is valid, but the reader for that type rejected the message. */
 	| { readonly kind: "fault"; readonly fault: Fault; readonly unread?: { readonly type: string; readonly forwarder: number } };
 
 export const READERS: ReadonlyMap<string, Reader<Message>> = new Map<string, Reader<Message>>([
@@ -56,24 +56,23 @@ export const READERS: ReadonlyMap<string, Reader<Message>> = new Map<string, Rea
 ]);
 
 /** Parses one line without its newline. */
-export function readLine<Read>(line: string, readers: ReadonlyMap<string, Reader<Read>>): Received<Read> {
-	let wire: unknown;
+export function readLine<Parsed>(line: string, readers: ReadonlyMap<string, Reader<Parsed>>): Received<Parsed> {
+	let wire: Wire;
 	try {
 		wire = JSON.parse(line);
 	} catch {
 		return { kind: "fault", fault: { code: "not-json" } };
 	}
 	if (typeof wire !== "object" || wire === null || Array.isArray(wire)) return { kind: "fault", fault: { code: "not-an-object" } };
-	const { msg_type: type, msg_forwarder: forwarder } = wire as Wire;
+	const { msg_type: type, msg_forwarder: forwarder } = wire;
 	if (typeof type !== "string") return badField("msg_type");
 	const read = readers.get(type);
 	if (read === undefined)
-		return isCount(forwarder) ? { kind: "unknown", type: type.slice(0, TYPE_CHARACTERS), forwarder } : badField("msg_forwarder");
-	const bad = badInEnvelope(wire as Wire);
-	if (bad !== undefined) return badField(bad);
-	const message = read(wire as Wire);
-	if (typeof message !== "string") return { kind: "message", message };
-	return { ...badField(message), unread: { type, forwarder: (wire as Wire).msg_forwarder } };
+		return isCount(forwarder) ? { kind: "unknown", type: type.slice(0, MAX_LOGGED_TYPE_LENGTH), forwarder } : badField("msg_forwarder");
+	const badName = findBadEnvelopeField(wire);
+	if (badName !== undefined) return badField(badName);
+	const result = read(wire);
+	return typeof result === "string" ? { ...badField(result), unread: { type, forwarder } } : { kind: "message", message: result };
 }
 
 export function readProbe<Type extends "PING" | "PONG">(msg_type: Type): Reader<Enveloped<Type, null>> {
@@ -85,18 +84,18 @@ export function readProbe<Type extends "PING" | "PONG">(msg_type: Type): Reader<
 
 export function readPrime({ msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr }: Wire): Prime | BadField {
 	if (!isCount(data) || data < 2) return "data";
-	// Field by field, which is faster than a spread: most messages that ever come are of this kind.
+	// The fields are listed rather than spread, which is faster on this hot path.
 	if (msg_originator_addr === undefined) return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data };
-	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > ADDRESS_CHARACTERS) return "msg_originator_addr";
+	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > MAX_ADDRESS_LENGTH) return "msg_originator_addr";
 	return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr };
 }
 
-/** The envelope alone, for messages of other kinds. */
+/** Copies just the envelope, for the readers of other message types. */
 export function envelopeOf({ msg_id, msg_forwarder, msg_originator, ttl }: Envelope): Envelope {
 	return { msg_id, msg_forwarder, msg_originator, ttl };
 }
 
-function badInEnvelope({ msg_id, msg_forwarder, msg_originator, ttl }: Wire): BadField | undefined {
+function findBadEnvelopeField({ msg_id, msg_forwarder, msg_originator, ttl }: Wire): BadField | undefined {
 	if (!isCount(msg_forwarder)) return "msg_forwarder";
 	if (!isCount(msg_id)) return "msg_id";
 	if (!isCount(msg_originator)) return "msg_originator";

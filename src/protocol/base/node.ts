@@ -12,11 +12,11 @@ import { SeenMessages } from "./seen-messages.ts";
 export class BaseNode {
 	readonly peers = new Peers();
 	readonly primes: Primes;
-	/** The msg_id that its next message will have. */
+	readonly routines: Routines;
+	/** The msg_id that the node's next message will have. */
 	messageId: number;
 	readonly #options: Options;
 	readonly #dependencies: Dependencies;
-	readonly routines: Routines;
 	#seen = new SeenMessages();
 	#asleepSince: number | null = null;
 	#outputs: Output[] = NO_OUTPUTS;
@@ -25,8 +25,8 @@ export class BaseNode {
 		this.#options = options;
 		this.#dependencies = dependencies;
 		this.messageId = options.firstMessageId;
-		this.routines = new Routines(options.timing, dependencies);
-		this.primes = new Primes(options.id, dependencies.rules.precedes, (output) => this.#emit(output));
+		this.routines = new Routines(options.timing, dependencies.random);
+		this.primes = new Primes(options.id, dependencies.rules.takesPrecedence, (output) => this.#emit(output));
 	}
 
 	handle(now: number, input: Input): Output[] {
@@ -35,9 +35,9 @@ export class BaseNode {
 		return this.#outputs;
 	}
 
-	/** When the next input "timer" is due. */
+	/** When the caller must send the next "timer" input. */
 	timerAt(): number {
-		return this.awake ? this.routines.nextAt() : Number.POSITIVE_INFINITY;
+		return this.awake ? this.routines.nextAt() : Infinity;
 	}
 
 	#dispatch(now: number, input: Input): void {
@@ -52,18 +52,18 @@ export class BaseNode {
 			case "message":
 				return this.awake ? this.#respond(now, input.message) : undefined;
 			case "connected":
-				return this.#connected(now, input.peer);
+				return this.#onConnected(now, input.peer);
 			case "linked":
 			case "unlinked":
-				return this.#linked(input.peer, input.type === "linked");
+				return this.#setLinked(input.peer, input.type === "linked");
 			case "found":
-				return this.#found(now, input.exponent);
+				return this.#onFound(now, input.exponent);
 			case "search-ended":
 				return void (this.primes.isSearching = false);
 			case "claim":
 				return void this.#checkClaim(now, input.claim);
 			case "verdict":
-				return this.primes.decided(now, input.claim, input.verdict);
+				return this.primes.onVerdict(now, input.claim, input.verdict);
 			case "sleep":
 				return this.#sleep(now);
 			case "wake-up":
@@ -86,7 +86,7 @@ export class BaseNode {
 
 	/** Every 10 s: search for the next Mersenne prime above the largest one that this node tested. The result returns as the input "found". */
 	#generate(): void {
-		if (this.#options.searches) this.primes.search();
+		if (this.#options.searches) this.primes.startSearch();
 	}
 
 	/** Every second: evict peers that have been silent for more than 10 s. */
@@ -102,7 +102,7 @@ export class BaseNode {
 		for (const peer of this.peers.linked()) this.#send([peer], this.createMessage("PING", null));
 	}
 
-	/** On every message: its forwarder was last seen now. Of a duplicate, only its sender, and whether that has the largest prime, are noted. */
+	/** On every message: mark its forwarder as seen. Unless the message is a duplicate, answer a PING or process a PRIME. */
 	#respond(now: number, message: Message): void {
 		this.#markSeen(now, message.msg_forwarder, true);
 		const isNew = this.remember(message);
@@ -122,16 +122,13 @@ export class BaseNode {
 		this.#send(others, { ...message, msg_forwarder: this.#options.id, ttl: message.ttl - 1 });
 	}
 
-	/** Remembers which peers have sent the largest prime, or one that may become the largest. */
+	/** Notes that the forwarder knows the largest prime, or a larger one that is not verified yet, so that #catchUp() can skip it. */
 	noteLargest(message: Message): void {
 		const peer = this.peers.get(message.msg_forwarder);
 		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent) peer.largestSent = message;
 	}
 
-	/**
-	 * Every 30 s: hand the largest prime to one random peer that has not sent it, for the flood ends after three hops. Choosing among all peers would
-	 * take up to twice as long to reach everybody.
-	 */
+	/** Every 30 s: send the largest prime to one random peer that may not have it (anti-entropy), because the flood ends after three hops. */
 	#catchUp(): void {
 		const others = [...this.peers.values()].filter((peer) => peer.isLinked && !this.#hasLargest(peer));
 		const peer = others[Math.floor(this.#dependencies.random() * others.length)];
@@ -143,19 +140,18 @@ export class BaseNode {
 		return largestSent?.data === exponent && largestSent.msg_originator === finder;
 	}
 
-	/** The peer was last seen now. isDirect: it sent a message itself; otherwise others forwarded one. Undefined if the list is full. */
+	/** Adds the peer to the list if it is new, and reports that. Returns undefined if the list is full. */
 	#markSeen(now: number, id: number, isDirect: boolean): Peer | undefined {
-		const known = this.peers.size;
+		const sizeBefore = this.peers.size;
 		const peer = this.peers.markSeen(now, id, isDirect);
-		if (this.peers.size > known) this.#emit(event("peer-joined", { peer: id, peers: this.peers.size }));
+		if (this.peers.size > sizeBefore) this.#emit(event("peer-joined", { peer: id, peers: this.peers.size }));
 		return peer;
 	}
 
 	/** The originator of a PRIME becomes a peer. This is the only way to learn of nodes without a link to this one. */
 	#learnPeer(now: number, message: Prime): void {
-		const isListed =
-			this.#dependencies.rules.mayBeFromOriginator(message) && this.#markSeen(now, message.msg_originator, false) !== undefined;
-		if (isListed) this.#emit({ type: "learned", message });
+		if (!this.#dependencies.rules.mayBeFromOriginator(message)) return;
+		if (this.#markSeen(now, message.msg_originator, false) !== undefined) this.#emit({ type: "learned", message });
 	}
 
 	/** Whether the message is a duplicate or this node's own. */
@@ -168,19 +164,20 @@ export class BaseNode {
 		const { msg_originator, msg_id } = message;
 		const originator = this.#dependencies.rules.originatorOf(message);
 		if (msg_originator === this.#options.id || !this.#seen.remember(originator, msg_id)) return false;
-		// Copies without the originator's signature are duplicates, too.
+		// A signed message is remembered by its key. Remember it by id as well, so that a copy without the signature is a duplicate too.
 		if (originator !== msg_originator) this.#seen.remember(msg_originator, msg_id);
 		return true;
 	}
 
-	/** Accepts a PRIME with a verified exponent at once, and has any other verified. False if the quick check refutes it: then it is ignored. */
+	/** Accepts a PRIME at once if its exponent is already verified, and otherwise asks for a check. Returns false if the quick check refutes it. */
 	#checkClaim(now: number, message: Prime): boolean {
-		if (this.primes.isVerified(message.data)) this.primes.accept(now, message);
-		else if (this.#dependencies.refutes(message.data)) {
-			this.#emit({ type: "refuted", message });
-			return false;
-		} else this.#emit({ type: "check", claim: message });
-		return true;
+		if (this.primes.isVerified(message.data)) {
+			this.primes.accept(now, message);
+			return true;
+		}
+		const isRefuted = this.#dependencies.refutes(message.data);
+		this.#emit(isRefuted ? { type: "refuted", message } : { type: "check", claim: message });
+		return !isRefuted;
 	}
 
 	/** Creates this node's next message, with ttl 0. */
@@ -190,7 +187,7 @@ export class BaseNode {
 	}
 
 	createPrime(ttl: number, exponent: number): Prime {
-		return this.#dependencies.rules.complete({ ...this.createMessage("PRIME", exponent), ttl });
+		return this.#dependencies.rules.addOptionalFields({ ...this.createMessage("PRIME", exponent), ttl });
 	}
 
 	#send(to: readonly number[], message: Message): void {
@@ -203,8 +200,8 @@ export class BaseNode {
 	}
 
 	/** Records the prime and announces it to all peers. If generateEveryMs is 0, the next search starts at once. */
-	#found(now: number, exponent: number): void {
-		if (this.primes.found(exponent)) {
+	#onFound(now: number, exponent: number): void {
+		if (this.primes.onFound(exponent)) {
 			const message = this.createPrime(this.#options.primeTtl, exponent);
 			this.primes.accept(now, message);
 			this.#send(this.peers.linked(), message);
@@ -212,15 +209,15 @@ export class BaseNode {
 		if (this.#options.timing.generateEveryMs === 0) this.#generate();
 	}
 
-	/** The peer may have lost its memory since the last link, and may use the same message ids again. */
-	#connected(now: number, id: number): void {
+	/** The peer may have restarted since its last link: it may reuse message ids, and may have forgotten the largest prime. */
+	#onConnected(now: number, id: number): void {
 		this.#seen.forget(id);
 		const peer = this.#markSeen(now, id, true);
 		if (peer !== undefined) peer.largestSent = null;
 	}
 
 	/** On a new link each end sends its largest prime. A peer without a link remains in the list until it is stale, since it may return. */
-	#linked(id: number, isLinked: boolean): void {
+	#setLinked(id: number, isLinked: boolean): void {
 		const peer = this.peers.get(id);
 		if (peer === undefined) return;
 		peer.isLinked = isLinked;
@@ -244,7 +241,7 @@ export class BaseNode {
 	#sleep(now: number): void {
 		if (!this.awake) return;
 		this.#asleepSince = now;
-		this.primes.rest();
+		this.primes.stopSearch();
 		this.#emit(event("asleep", {}));
 	}
 
@@ -259,12 +256,12 @@ export class BaseNode {
 		this.#ping();
 	}
 
-	/** Restores the initial state. The message counter continues. */
+	/** Restores the initial state, except for the message counter. */
 	#reset(now: number): void {
 		this.#asleepSince = null;
 		this.#emit(event("reset", {}));
-		this.primes.rest();
-		this.primes.forget();
+		this.primes.stopSearch();
+		this.primes.reset();
 		this.peers.clear();
 		this.#seen = new SeenMessages();
 		this.#start(now);

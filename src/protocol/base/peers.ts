@@ -1,5 +1,5 @@
-// The peer list, and when each peer was last seen. It decides nothing; the node does.
-import { PEERS_BY_GOSSIP_MAX, PEERS_MAX } from "./limits.ts";
+// The peer list of a node, by node id, and when each peer was last seen. node.ts uses it to choose recipients and to evict silent peers.
+import { MAX_INDIRECT_PEERS, PEERS_MAX } from "./limits.ts";
 import type { Prime } from "./messages.ts";
 
 /** Measures the silence of a peer. Time in which this node itself could not receive anything does not count. */
@@ -21,7 +21,7 @@ export class Liveness {
 		return now - this.lastSeenAt - this.#suspendedMs;
 	}
 
-	/** This node could not receive anything for this time. */
+	/** Discounts a period in which this node could not receive anything. */
 	extendDeadline(now: number, forMs: number): void {
 		this.#suspendedMs += Math.min(forMs, this.silentMs(now));
 	}
@@ -29,9 +29,9 @@ export class Liveness {
 
 export class Peer extends Liveness {
 	readonly id: number;
-	/** Whether there is a link to the peer. Others are known only from messages that were forwarded. */
+	/** Whether there is an open connection to the peer. A peer without one was configured, named in a forwarded message, or connected earlier. */
 	isLinked = false;
-	/** The latest PRIME that it sent for an exponent that was at least as large as the largest prime known here. */
+	/** The peer's latest PRIME that was not below this node's largest prime. It shows whether the peer is up to date. */
 	largestSent: Prime | null = null;
 
 	constructor(now: number, id: number) {
@@ -41,9 +41,9 @@ export class Peer extends Liveness {
 }
 
 export class Peers extends Map<number, Peer> {
-	/** isDirect: the peer sent a message itself; otherwise others forwarded one. The last places are reserved for nodes with a link. */
+	/** isDirect: the peer is connected to this node, rather than only named in a forwarded message. Part of the list is reserved for such peers. */
 	hasRoomFor(id: number, isDirect: boolean): boolean {
-		return this.has(id) || this.size < (isDirect ? PEERS_MAX : PEERS_BY_GOSSIP_MAX);
+		return this.has(id) || this.size < (isDirect ? PEERS_MAX : MAX_INDIRECT_PEERS);
 	}
 
 	/** Adds the peer if it is new. Returns undefined if the list is full. */
@@ -63,7 +63,7 @@ export class Peers extends Map<number, Peer> {
 		return [...this.values()].filter((peer) => peer.silentMs(now) > staleAfterMs);
 	}
 
-	/** The ids of all peers with a link, except these. */
+	/** The ids of the connected peers. */
 	linked({ except = [] }: { readonly except?: readonly number[] } = {}): number[] {
 		const linked: number[] = [];
 		for (const { id, isLinked } of this.values()) if (isLinked && !except.includes(id)) linked.push(id);

@@ -1,48 +1,51 @@
-// The primes that a node knows: the largest one, the finder of each, and how far each is verified. No prime counts on a peer's claim alone.
-import { type AcceptedPrime, event, type Output, type PrimeFacts, type Rules, type Verdict } from "./events.ts";
+// The Mersenne primes that a node knows, by exponent: which are verified, who is credited with finding each, and which is the largest. node.ts reports finds
+// and verdicts here, and this class emits the resulting outputs: records to store, events for the log, and orders for the search.
+// A peer's claim alone never counts. A prime is verified either by a test on this node or, if it is too large for that, by the list of known primes.
+import { type AcceptedPrime, event, type Output, type Rules, type Verdict } from "./events.ts";
 import { FOUND_TOGETHER_MS } from "./limits.ts";
 import type { Prime } from "./messages.ts";
 
-/** The finder of a verified prime: the originator of this message. at: when the prime was first accepted. */
 interface Credit {
+	/** The originator of this message is the finder. */
 	readonly message: Prime;
-	readonly at: number;
+	readonly firstAcceptedAt: number;
 }
 
 export class Primes {
-	readonly #own: number;
-	readonly #precedes: Rules["precedes"];
+	readonly #ownId: number;
+	readonly #takesPrecedence: Rules["takesPrecedence"];
 	readonly #emit: (output: Output) => void;
-	/** The verified exponents, and whether this node tested each. It found the others in the list of known primes. */
+	/** The verified exponents. The value is true if this node tested the exponent, and false if it only looked it up. */
 	readonly #verified = new Map([[2, true]]);
-	/** The exponents for which "prime-found" or "prime-confirmed" was reported. */
-	readonly reported = new Set([2]);
 	readonly #credits = new Map<number, Credit>();
+	/** The exponents for which "prime-found" or "prime-confirmed" was emitted. */
+	readonly reported = new Set([2]);
 	largest: Omit<AcceptedPrime, "isTested">;
-	/** The largest prime that this node tested itself. Its search continues above it; primes that were only looked up do not move the search. */
+	/** The largest prime that this node tested itself. The search continues above it; primes that were only looked up do not move the search. */
 	testedUpTo = 2;
 	isSearching = false;
 
-	constructor(own: number, precedes: Rules["precedes"], emit: (output: Output) => void) {
-		[this.#own, this.#precedes, this.#emit] = [own, precedes, emit];
-		this.largest = { exponent: 2, finder: own, message: null };
+	constructor(ownId: number, takesPrecedence: Rules["takesPrecedence"], emit: (output: Output) => void) {
+		this.#ownId = ownId;
+		this.#takesPrecedence = takesPrecedence;
+		this.#emit = emit;
+		this.largest = { exponent: 2, finder: ownId, message: null };
 	}
 
-	/** Starts the search for the next prime, unless it is running. */
-	search(): void {
+	startSearch(): void {
 		if (!this.isSearching) this.#emit({ type: "search", above: this.testedUpTo });
 		this.isSearching = true;
 	}
 
-	rest(): void {
+	stopSearch(): void {
 		this.isSearching = false;
 		this.#emit({ type: "stop-search" });
 	}
 
-	/** Forgets all primes but the first. Verified exponents need not be tested again. */
-	forget(): void {
+	/** Goes back to 2 as the largest prime. Verified exponents stay verified, so they need not be tested again. */
+	reset(): void {
 		this.#credits.clear();
-		this.largest = { exponent: 2, finder: this.#own, message: null };
+		this.largest = { exponent: 2, finder: this.#ownId, message: null };
 		this.testedUpTo = 2;
 	}
 
@@ -50,38 +53,42 @@ export class Primes {
 		return this.#verified.has(exponent);
 	}
 
+	markVerified(exponent: number, isTested: boolean): void {
+		this.#verified.set(exponent, isTested || this.#verified.get(exponent) === true);
+	}
+
 	/** The message whose originator is credited with the prime. */
-	creditedBy(exponent: number): Prime | undefined {
+	creditedMessage(exponent: number): Prime | undefined {
 		return this.#credits.get(exponent)?.message;
 	}
 
-	/** The search found a prime. Returns false if that search was cancelled meanwhile. */
-	found(exponent: number): boolean {
+	/** The search found a prime. Returns false if the result is outdated, because the search was stopped or has moved past the exponent. */
+	onFound(exponent: number): boolean {
 		this.markVerified(exponent, true);
-		const isAnswer = this.isSearching && exponent > this.testedUpTo;
-		if (isAnswer) this.isSearching = false;
-		return isAnswer;
+		if (!this.isSearching || exponent <= this.testedUpTo) return false;
+		this.isSearching = false;
+		return true;
 	}
 
-	/** The verdict about a claim has arrived. */
-	decided(now: number, claim: Prime, verdict: Verdict): void {
-		const { data: exponent, msg_originator: originator } = claim;
-		if (verdict === "composite" || verdict === "unverified")
-			return this.#emit(event(verdict === "composite" ? "claim-refuted" : "claim-unverified", { exponent, originator }));
-		this.markVerified(exponent, verdict === "prime");
+	onVerdict(now: number, claim: Prime, verdict: Verdict): void {
+		const facts = { exponent: claim.data, originator: claim.msg_originator };
+		if (verdict === "composite") return this.#emit(event("claim-refuted", facts));
+		if (verdict === "unverified") return this.#emit(event("claim-unverified", facts));
+		this.markVerified(claim.data, verdict === "prime");
 		this.accept(now, claim);
 	}
 
 	/** Accepts a PRIME, this node's own or a peer's, whose exponent is verified. */
 	accept(now: number, message: Prime): void {
 		const { data: exponent, msg_originator: finder } = message;
-		const known = this.#credits.get(exponent);
+		// Every node knows 2^2 - 1 from the start. PRIMEs for it only introduce nodes to each other, or are test broadcasts.
+		if (exponent === 2) return;
+		const previous = this.#credits.get(exponent);
 		const isLarger = exponent > this.largest.exponent;
 		const isTested = this.#verified.get(exponent) === true;
-		// Every node knows 2^2 - 1. PRIMEs of it only introduce nodes, or are test broadcasts.
-		const isCredited = exponent !== 2 && (known === undefined || this.#takesCredit(now, message, known));
+		const isCredited = previous === undefined || this.#takesOverCredit(now, message, previous);
 		if (isCredited) {
-			this.#credits.set(exponent, { message, at: known?.at ?? now });
+			this.#credits.set(exponent, { message, firstAcceptedAt: previous?.firstAcceptedAt ?? now });
 			if (exponent >= this.largest.exponent) this.largest = { exponent, finder, message };
 			this.#emit({ type: "record", exponent, finder, message, isTested });
 		}
@@ -89,37 +96,26 @@ export class Primes {
 			this.testedUpTo = exponent;
 			if (this.isSearching) this.#emit({ type: "search", above: exponent });
 		}
-		if (isCredited) this.#report(message, isLarger, known);
+		if (isCredited) this.#reportCredit(message, isLarger, previous);
 		if (!isTested || this.reported.has(exponent)) return;
 		this.reported.add(exponent);
-		this.#emit(event("prime-confirmed", { exponent, finder: this.#credits.get(exponent)!.message.msg_originator }));
+		this.#emit(event("prime-confirmed", { exponent, finder: this.creditedMessage(exponent)!.msg_originator }));
 	}
 
-	/** Reports a find, a larger prime, or a changed finder. */
-	#report(
-		{ data: exponent, msg_originator: originator, msg_forwarder: forwarder, ttl, msg_id }: Prime,
-		isLarger: boolean,
-		known?: Credit,
-	): void {
-		const facts: PrimeFacts = { exponent, originator, forwarder, ttl, msg_id };
-		if (forwarder === this.#own) {
+	/** Reports this node's own find, a new largest prime, or a change of finder. */
+	#reportCredit(message: Prime, isLarger: boolean, previous: Credit | undefined): void {
+		const { data: exponent, msg_originator: originator, msg_forwarder: forwarder, ttl, msg_id } = message;
+		const facts = { exponent, originator, forwarder, ttl, msg_id };
+		if (forwarder === this.#ownId) {
 			this.reported.add(exponent);
 			this.#emit(event("prime-found", { exponent, msg_id, ttl }));
 		} else if (isLarger) this.#emit(event("largest-prime", facts));
-		else if (known !== undefined && known.message.msg_originator !== originator) this.#emit(event("finder-settled", facts));
+		else if (previous !== undefined && previous.message.msg_originator !== originator) this.#emit(event("finder-settled", facts));
 	}
 
-	/**
-	 * Whether the originator of this message takes over the credit. For the largest prime this may happen at any time, since two separate parts of a network
-	 * may have found it. For a smaller one only shortly after the first find.
-	 */
-	#takesCredit(now: number, message: Prime, known: Credit): boolean {
-		const mayChange = message.data === this.largest.exponent || now - known.at < FOUND_TOGETHER_MS;
-		return mayChange && this.#precedes(message, known.message);
-	}
-
-	/** isTested: this node tested the exponent itself. */
-	markVerified(exponent: number, isTested: boolean): void {
-		this.#verified.set(exponent, isTested || this.#verified.get(exponent) === true);
+	/** The finder of the largest prime can change at any time, as when a split network rejoins. That of a smaller prime can change only soon after the find. */
+	#takesOverCredit(now: number, message: Prime, previous: Credit): boolean {
+		const mayChange = message.data === this.largest.exponent || now - previous.firstAcceptedAt < FOUND_TOGETHER_MS;
+		return mayChange && this.#takesPrecedence(message, previous.message);
 	}
 }

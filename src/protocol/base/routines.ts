@@ -1,4 +1,4 @@
-// The timetable of a node's periodic routines.
+// The schedule of a node's periodic routines. It sets no timers: node.ts asks nextAt() when to wake up, and due() which routines to run.
 import { CATCH_UP_EVERY_MS, EVICT_EVERY_MS, GENERATE_EVERY_MS, PING_EVERY_MS, STALE_AFTER_MS, START_JITTER_MS } from "./limits.ts";
 
 export const TIMING = {
@@ -14,41 +14,49 @@ export type Timing = Readonly<typeof TIMING>;
 export type Routine = "generate" | "ping" | "evict" | "catchUp";
 
 /** With generateEveryMs 0, a failed search is repeated after this time. */
-const RESTLESS_MS = 1_000;
+const SEARCH_RETRY_INTERVAL_MS = 1_000;
 
 export class Routines {
-	readonly #everyMs: Readonly<Record<Routine, number>>;
+	readonly #intervalMs: Readonly<Record<Routine, number>>;
 	readonly #random: () => number;
 	/** When each routine runs next. Empty before the start. */
-	readonly #at = new Map<Routine, number>();
-	#nextAt = Number.POSITIVE_INFINITY;
+	readonly #dueAt = new Map<Routine, number>();
+	#nextAt = Infinity;
 
-	constructor({ generateEveryMs, pingEveryMs, evictEveryMs, catchUpEveryMs }: Timing, { random }: { readonly random: () => number }) {
-		this.#everyMs = { evict: evictEveryMs, ping: pingEveryMs, generate: generateEveryMs, catchUp: catchUpEveryMs };
+	constructor(timing: Timing, random: () => number) {
+		this.#intervalMs = {
+			evict: timing.evictEveryMs,
+			ping: timing.pingEveryMs,
+			generate: timing.generateEveryMs,
+			catchUp: timing.catchUpEveryMs,
+		};
 		this.#random = random;
 	}
 
 	/** Each routine starts after its own random delay. With generateEveryMs 0 the search starts at once. */
 	start(now: number): void {
-		for (const [routine, everyMs] of Object.entries(this.#everyMs) as [Routine, number][])
-			this.#at.set(routine, now + this.#random() * Math.min(START_JITTER_MS, everyMs));
-		this.#nextAt = Math.min(...this.#at.values());
+		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][])
+			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));
+		this.#nextAt = Math.min(...this.#dueAt.values());
 	}
 
-	/** Returns the routines that are due, with their delay. Missed runs are not repeated. */
+	/** Returns the routines that are due and how late each is, and schedules their next runs. Missed runs are skipped. */
 	due(now: number): { readonly routine: Routine; readonly lateMs: number }[] {
 		if (now < this.#nextAt) return [];
-		const due = [...this.#at].flatMap(([routine, at]) => (now < at ? [] : { routine, lateMs: now - at }));
-		for (const { routine, lateMs } of due) {
-			const everyMs = this.#everyMs[routine] || RESTLESS_MS;
-			this.#at.set(routine, now - lateMs + everyMs * (Math.floor(lateMs / everyMs) + 1));
+		const due = [];
+		for (const [routine, dueAt] of this.#dueAt) {
+			if (now < dueAt) continue;
+			const lateMs = now - dueAt;
+			const intervalMs = this.#intervalMs[routine] || SEARCH_RETRY_INTERVAL_MS;
+			this.#dueAt.set(routine, dueAt + intervalMs * (Math.floor(lateMs / intervalMs) + 1));
+			due.push({ routine, lateMs });
 		}
-		this.#nextAt = Math.min(...this.#at.values());
+		this.#nextAt = Math.min(...this.#dueAt.values());
 		return due;
 	}
 
 	at(routine: Routine): number {
-		return this.#at.get(routine) ?? Number.POSITIVE_INFINITY;
+		return this.#dueAt.get(routine) ?? Infinity;
 	}
 
 	nextAt(): number {

@@ -1,10 +1,10 @@
 // Recognises duplicates: gossip brings most messages to a node several times, and it must answer and forward each of them only once.
 // A message is identified by its originator and its msg_id.
 import type { Originator } from "./events.ts";
-import { ORIGINATORS_MAX, SEEN_MESSAGES_MAX } from "./limits.ts";
+import { MAX_ORIGINATORS, MAX_SEEN_PER_ORIGINATOR } from "./limits.ts";
 
 export class SeenMessages {
-	/** The msg_ids seen of each originator. Memory is bounded per originator, so a flood in one name does not push out the messages of others. */
+	/** The msg_ids seen from each originator. Memory is bounded per originator, so a flood from one does not push out the messages of others. */
 	readonly #ids = new Map<Originator, Set<number>>();
 
 	has(originator: Originator, id: number): boolean {
@@ -16,22 +16,14 @@ export class SeenMessages {
 		if (this.has(originator, id)) return false;
 		const ids = this.#ids.get(originator) ?? new Set();
 		ids.add(id);
-		if (ids.size > SEEN_MESSAGES_MAX) deleteOldest(ids);
+		// Sets and Maps iterate in insertion order, so the first key is the oldest.
+		if (ids.size > MAX_SEEN_PER_ORIGINATOR) ids.delete(ids.keys().next().value!);
 		this.#ids.set(originator, ids);
-		if (this.#ids.size > ORIGINATORS_MAX) deleteOldest(this.#ids);
+		if (this.#ids.size > MAX_ORIGINATORS) this.#ids.delete(this.#ids.keys().next().value!);
 		return true;
 	}
 
-	/** Forgets all messages of an originator. */
 	forget(originator: Originator): void {
 		this.#ids.delete(originator);
-	}
-}
-
-/** Maps and Sets keep the order in which their entries were added. */
-function deleteOldest<Key>(entries: Map<Key, unknown> | Set<Key>): void {
-	for (const oldest of entries.keys()) {
-		entries.delete(oldest);
-		return;
 	}
 }

@@ -1,100 +1,85 @@
-// Decides which of two links to the same node is used, and which is closed. There are two links if both ends dialled at the same time, if one end has
-// lost its earlier link, or if another node claims the same id. A proof of the id's key decides. Without one, the earlier link has to answer a PING.
-import { CONTENDER_MS } from "../limits.ts";
+// Two nodes should share one link (connection), but sometimes a second one appears. For each peer this class tracks the "active" link, on which messages are
+// sent, and at most one "standby", and decides which of the two is closed. links.ts calls it. The cases:
+// - Both ends dialled at the same time. Both make the link that the lower id dialled the active one, and the node with the lower id closes the other.
+// - A second link opens in the same direction as the first: either the peer has lost the first link, or an impostor claims its id. The new link is a
+//   "contender", and links.ts sends a PING on the first. If anything arrives there in time, the contender is closed; otherwise the first link is.
+// - A link on which the peer has proved its key becomes active in place of one without a proof.
+import { CONTENDER_TIMEOUT_MS } from "../limits.ts";
 import type { PeerLink } from "./peer-link.ts";
 
 export class DuplicateLinks {
-	readonly #own: number;
-	readonly #hangUp: (now: number, link: PeerLink, reason: string) => void;
-	/** The active link to each peer, on which messages are sent. If the peer has a second link, that is its `standby`. */
-	readonly #active = new Map<number, PeerLink>();
+	readonly #ownId: number;
+	readonly #close: (now: number, link: PeerLink, reason: string) => void;
+	/** The active link by peer id. A second link to the peer is the `standby` property of the active one. */
+	readonly active = new Map<number, PeerLink>();
 
-	constructor(own: number, hangUp: (now: number, link: PeerLink, reason: string) => void) {
-		this.#own = own;
-		this.#hangUp = hangUp;
+	constructor(ownId: number, close: (now: number, link: PeerLink, reason: string) => void) {
+		this.#ownId = ownId;
+		this.#close = close;
 	}
 
-	/** A link to this peer was opened. At most two of them are kept. */
-	bound(now: number, id: number, link: PeerLink): void {
-		const earlier = this.#active.get(id);
-		if (earlier === undefined) {
-			this.#active.set(id, link);
-			return;
-		}
-		const third = earlier.standby;
+	/** Adds a link whose peer has identified itself. If the peer had two links already, the earlier standby is closed. */
+	add(now: number, link: PeerLink): void {
+		const peer = link.peer!;
+		const earlier = this.active.get(peer);
+		if (earlier === undefined) return void this.active.set(peer, link);
+		const oldStandby = earlier.standby;
 		link.isContender = earlier.opened.direction === link.opened.direction && link.provedKey === null;
-		const isStandby = link.isContender || survivor(this.#own, id, earlier, link) === earlier;
-		// Moves the peer to the end of the map, so that resolve() closes links in the order in which the pairs arose.
-		if (third === null) this.#active.delete(id);
-		if (isStandby) this.#activate(earlier, link);
+		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
+		// Move the peer to the end of the map, so that closeExpired() handles the pairs in the order in which they arose.
+		if (oldStandby === null) this.active.delete(peer);
+		if (link.isContender || diallerOf(earlier) < diallerOf(link)) this.#activate(earlier, link);
 		else this.#activate(link, earlier);
-		if (third !== null) this.#hangUp(now, third, "third link");
+		if (oldStandby !== null) this.#close(now, oldStandby, "third link");
 	}
 
-	/**
-	 * The peer sent a message on this link. If it is the active one, the standby is closed: a contender by either end, any other only by the node with the
-	 * lower id, so that the two ends do not close both links.
-	 */
-	received(now: number, link: PeerLink): void {
+	/** A message on the active link shows that the standby is not needed. Unless that is a contender, only the lower id closes it, so that one link survives. */
+	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
 		if (standby === null) return;
-		if (standby.isContender) this.#hangUp(now, standby, "its id is taken");
-		else if (this.#own < link.peer!) this.#hangUp(now, standby, "second link");
+		if (standby.isContender) this.#close(now, standby, "its id is taken");
+		else if (this.#ownId < link.peer!) this.#close(now, standby, "second link");
 	}
 
-	/** A link has ended. Returns whether its peer has another one. */
-	closed(link: PeerLink): boolean {
-		const active = this.#active.get(link.peer!)!;
+	/** Removes a closed link. If it was the active one, the standby takes over. */
+	remove(link: PeerLink): void {
+		const peer = link.peer!;
+		const active = this.active.get(peer)!;
 		if (link === active.standby) active.standby = null;
-		if (link !== active) return true;
-		if (link.standby === null) return !this.#active.delete(link.peer!);
-		this.#active.set(link.peer!, link.standby);
-		return true;
+		if (link !== active) return;
+		if (link.standby === null) this.active.delete(peer);
+		else this.active.set(peer, link.standby);
 	}
 
-	activeLinkTo(id: number): PeerLink | undefined {
-		return this.#active.get(id);
-	}
-
-	/** Whether another open link has proved the id with a key that this link has not proved. */
-	isHeld(id: number, link: PeerLink): boolean {
-		const active = this.#active.get(id);
+	/** Whether another open link has proved this id with a key that the given link has not proved. */
+	isIdTaken(id: number, link: PeerLink): boolean {
+		const active = this.active.get(id);
 		const key = active?.provedKey ?? active?.standby?.provedKey ?? null;
 		return key !== null && key !== link.provedKey;
 	}
 
-	/** The peer has proved its key on this link. The link becomes the active one, unless the earlier one has proved a key too. */
-	proved(link: PeerLink): void {
-		const earlier = this.activeLinkTo(link.peer!)!;
+	/** The peer has proved its key on this link. The link becomes the active one, unless the active one has a proof too. */
+	onKeyProved(link: PeerLink): void {
+		const active = this.active.get(link.peer!)!;
 		link.isContender = false;
-		if (earlier !== link && earlier.provedKey === null) this.#activate(link, earlier);
+		if (active !== link && active.provedKey === null) this.#activate(link, active);
 	}
 
-	/** Resolves pairs of links after CONTENDER_MS: closes a link without a proof if the other has one, and an earlier link that did not answer its PING. */
-	resolve(now: number): void {
-		for (const active of this.#active.values()) {
+	/** In each pair that has outlasted the timeout, closes the link that lacks the other's proof, or else a link that was challenged and stayed silent. */
+	closeExpired(now: number): void {
+		for (const active of this.active.values()) {
 			const { standby } = active;
-			if (standby === null || now - Math.max(active.openedAt, standby.openedAt) < CONTENDER_MS) continue;
+			if (standby === null || now - Math.max(active.openedAt, standby.openedAt) < CONTENDER_TIMEOUT_MS) continue;
 			const { isContender } = standby;
 			standby.isContender = false;
-			if (standby.provedKey !== active.provedKey) this.#hangUp(now, active.provedKey === null ? active : standby, "its id is taken");
-			else if (isContender) this.#hangUp(now, active, "gave way");
+			if (standby.provedKey !== active.provedKey) this.#close(now, active.provedKey === null ? active : standby, "its id is taken");
+			else if (isContender) this.#close(now, active, "gave way");
 		}
 	}
 
-	/** Makes one link to a peer the active one, and the other its standby. */
 	#activate(link: PeerLink, standby: PeerLink): void {
-		this.#active.set(link.peer!, link);
+		this.active.set(link.peer!, link);
 		link.standby = standby;
 		standby.standby = null;
 	}
-}
-
-/**
- * Which of two links to the same node stays: the one that the node with the lower id dialled, so that both ends choose the same. If one node dialled
- * both, the later one stays, because a node that dials again has lost the earlier link.
- */
-function survivor(own: number, peer: number, earlier: PeerLink, later: PeerLink): PeerLink {
-	const dialler = (link: PeerLink): number => (link.opened.direction === "dialled" ? own : peer);
-	return dialler(earlier) < dialler(later) ? earlier : later;
 }

@@ -1,5 +1,6 @@
-// Proves on one link which key belongs to an id: each end signs a random challenge of the other (challenge-response authentication). The proof does not
-// show who is entitled to an id: the first node that proves a key for it keeps it while that link is open.
+// Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each end sends a KEY message with its public key and a random
+// challenge, and answers the other's KEY with a PROOF, a signature over that challenge. The methods return the messages to send, and links.ts sends them.
+// A proof does not show who is entitled to an id: the first node that proves a key for an id holds the id for as long as that link is open.
 import type { LinkOpened, NodeDependencies } from "../events.ts";
 import type { IdentityPayload, MessageOf } from "../messages/kinds.ts";
 
@@ -12,7 +13,7 @@ interface LinkEnd {
 /** What is needed to prove this node's own key. */
 export interface Prover extends Pick<NodeDependencies, "challenge" | "sign"> {
 	/** Null if this node has no key. Then it proves nothing, and asks nobody for a proof. */
-	readonly own: LinkEnd | null;
+	readonly self: LinkEnd | null;
 }
 
 export interface Signature {
@@ -24,56 +25,57 @@ export interface Signature {
 export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
-	/** The only id that the peer may use, if the connection itself has proved a key; otherwise null. */
-	readonly keyedId: number | null;
+	/** Over the DHT, the connection itself proves the peer's key, and the peer must use the id derived from that key. Null for other links. */
+	readonly requiredId: number | null;
 	provedKey: string | null;
 	/** The id and key that the peer claims in its KEY. */
 	claimed: LinkEnd | null = null;
-	/** The challenge that the peer was given; null before that. */
+	/** The challenge that this node has sent; null until then. */
 	#challenge: string | null = null;
 	/** The text that this node still has to sign for the peer. */
-	#toSign: string | null = null;
+	#textToSign: string | null = null;
 
 	constructor(prover: Prover, { swarmKey, binding = "" }: Pick<LinkOpened, "swarmKey" | "binding">) {
 		this.#prover = prover;
 		this.#binding = binding;
 		this.provedKey = swarmKey ?? null;
-		this.keyedId = swarmKey === undefined ? null : idOfKey(swarmKey);
+		this.requiredId = swarmKey === undefined ? null : idOfKey(swarmKey);
 	}
 
-	/** Sends this node's key and asks the peer to prove its own; once on each link. */
-	ask(): IdentityPayload[] {
-		const { own, challenge } = this.#prover;
-		if (own === null || this.#challenge !== null || this.provedKey !== null) return [];
+	/** Returns this node's KEY message, which asks the peer for a proof. Returns nothing if it was already sent or is not needed. */
+	request(): IdentityPayload[] {
+		const { self, challenge } = this.#prover;
+		if (self === null || this.#challenge !== null || this.provedKey !== null) return [];
 		this.#challenge = challenge();
-		return [{ msg_type: "KEY", data: { key: own.key, challenge: this.#challenge } }];
+		return [{ msg_type: "KEY", data: { key: self.key, challenge: this.#challenge } }];
 	}
 
 	/**
-	 * The peer asks for a proof. It is answered once, unless another link has already proved the peer's id: then the peer has to prove its key first.
-	 * Otherwise an attacker who dials two nodes could let each of them sign for the other, and take over both ends of their link.
+	 * Handles the peer's first KEY message, and returns the replies. If another link has already proved the peer's id, the PROOF is withheld until the peer has
+	 * proved its key here. Otherwise an attacker could dial two connected nodes, have each sign the other's challenge, and take over both ends of their link.
 	 */
-	asked({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdHeld: boolean): IdentityPayload[] {
-		const { own } = this.#prover;
-		// The peer has no key, and has only sent this node's own key back.
-		if (own === null || this.claimed !== null || data.key === own.key) return [];
+	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
+		const { self } = this.#prover;
+		// A peer that merely echoes this node's key gets no signature.
+		if (self === null || this.claimed !== null || data.key === self.key) return [];
 		this.claimed = { key: data.key, id };
-		this.#toSign = linkText(own, this.claimed, data.challenge, this.#binding);
-		return [...this.ask(), ...(isIdHeld ? [] : this.answer())];
+		this.#textToSign = linkText(self, this.claimed, data.challenge, this.#binding);
+		return [...this.request(), ...(isIdTaken ? [] : this.takeProof())];
 	}
 
-	answer(): IdentityPayload[] {
-		if (this.#toSign === null) return [];
-		const sig = this.#prover.sign(this.#toSign);
-		this.#toSign = null;
+	/** Returns the PROOF that this node owes the peer, if any. */
+	takeProof(): IdentityPayload[] {
+		if (this.#textToSign === null) return [];
+		const sig = this.#prover.sign(this.#textToSign);
+		this.#textToSign = null;
 		return [{ msg_type: "PROOF", data: { sig } }];
 	}
 
-	/** The signature by which the peer proves its key; null if it was not asked for or is not needed. */
-	signatureIn({ data: { sig } }: MessageOf<"PROOF">): Signature | null {
-		const { own } = this.#prover;
-		if (own === null || this.claimed === null || this.#challenge === null || this.provedKey !== null) return null;
-		return { key: this.claimed.key, text: linkText(this.claimed, own, this.#challenge, this.#binding), sig };
+	/** Returns what must be verified for the peer's PROOF; null if no proof was requested or none is needed. */
+	signatureToVerify({ data: { sig } }: MessageOf<"PROOF">): Signature | null {
+		const { self } = this.#prover;
+		if (self === null || this.claimed === null || this.#challenge === null || this.provedKey !== null) return null;
+		return { key: this.claimed.key, text: linkText(this.claimed, self, this.#challenge, this.#binding), sig };
 	}
 }
 
@@ -83,12 +85,13 @@ function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: s
 }
 
 /** Ids derived from keys begin here. Smaller ones are chosen by users or are ports. */
-const LEAST_KEYED_ID = 2 ** 52;
-const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+const MIN_KEY_DERIVED_ID = 2 ** 52;
+const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /** The id of a key that is given in base64url: 2^52 plus its first 52 bits. */
 export function idOfKey(key: string): number {
+	// Nine characters are 54 bits, two too many.
 	let bits = 0;
-	for (let place = 0; place < 9; place++) bits = bits * 64 + ALPHABET.indexOf(key.charAt(place));
-	return LEAST_KEYED_ID + Math.floor(bits / 4);
+	for (let index = 0; index < 9; index++) bits = bits * 64 + BASE64URL_ALPHABET.indexOf(key.charAt(index));
+	return MIN_KEY_DERIVED_ID + Math.floor(bits / 4);
 }

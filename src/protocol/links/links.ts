@@ -1,6 +1,7 @@
-// Manages the connections to other nodes: which node is at the other end of each, and which addresses to dial. The first valid message binds a link to
-// its sender. Each pair of nodes keeps one link. Links that are silent or violate the protocol are closed. It reads what the
-// two ends tell about themselves, and of PRIMEs only the address of the originator.
+// The links (connections) of a node, by link number. node.ts passes it the events of the network, and each received message before anything else sees it.
+// The life of a link: it opens, and the dialler sends a PING. The first valid message binds the link to the sender's id, and later messages must carry the
+// same id. The peer may prove its key (key-proof.ts). The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts), or is a
+// second link to the same node (duplicate-links.ts). This class also feeds address-book.ts, and dials the addresses that it chooses.
 import { formatAddress, isLoopback, keyIn, LOOPBACK, mayName, parseAddress, reachOf } from "../../common/address.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { Prime } from "../base/messages.ts";
@@ -32,7 +33,7 @@ export class Links extends Map<number, PeerLink> {
 	readonly addressBook: AddressBook;
 	readonly #duplicates: DuplicateLinks;
 	readonly #penalties = new PenaltyScores();
-	/** Configured peers that have not answered yet, by their ports. Their ids may be different. */
+	/** The ports of configured peers on this machine that have not answered yet. Until then the peer list has them under their ports, not their real ids. */
 	#assumedAlive = new Set<number>();
 	readonly #toBase: LinksDependencies["toBase"];
 	readonly #emit: LinksDependencies["emit"];
@@ -42,57 +43,56 @@ export class Links extends Map<number, PeerLink> {
 		const { id, key } = options;
 		const { base, keys, toBase, emit, challenge, sign } = dependencies;
 		this.#options = options;
-		this.#prover = { own: key === null ? null : { id, key }, challenge, sign };
+		this.#prover = { self: key === null ? null : { id, key }, challenge, sign };
 		this.#base = base;
 		this.#keys = keys;
 		this.#toBase = toBase;
 		this.#emit = emit;
 		this.addressBook = new AddressBook(options, dependencies);
-		this.#duplicates = new DuplicateLinks(options.id, (now, link, reason) => this.hangUp(now, link, reason));
+		this.#duplicates = new DuplicateLinks(options.id, (now, link, reason) => this.close(now, link, reason));
 	}
 
 	/** The link on which this node sends messages to another one. */
 	to(id: number): PeerLink | undefined {
-		return this.#duplicates.activeLinkTo(id);
+		return this.#duplicates.active.get(id);
 	}
 
-	/** remembered: addresses at which nodes answered before a restart. */
-	start(now: number, remembered: RestoredNode["peers"]): void {
+	start(now: number, restoredPeers: RestoredNode["peers"]): void {
 		const { peers } = this.#options;
 		this.#emit(event("started", { peers: peers.join(" ") }));
 		this.#assumedAlive = new Set(peersAssumedAlive(this.#options));
-		for (const address of peers.flatMap((text) => parseAddress(text) ?? [])) this.addressBook.configure(now, formatAddress(address));
-		for (const { address, id } of remembered) this.addressBook.remember(now, address, id);
-		this.dial(now);
+		for (const address of peers.flatMap((text) => parseAddress(text) ?? [])) this.addressBook.addConfigured(now, formatAddress(address));
+		for (const { address, id } of restoredPeers) this.addressBook.addRestored(now, address, id);
+		this.dialDue(now);
 	}
 
 	reset(now: number): void {
-		for (const link of this.values()) this.hangUp(now, link, "reset");
+		for (const link of this.values()) this.close(now, link, "reset");
 		this.addressBook.clear();
 	}
 
-	/** Logs and counts a protocol violation. Too many of them close the link and ban the host. */
-	fault(now: number, link: PeerLink | undefined, fault: Fault): void {
+	/** Reports a protocol violation ("fault") and adds its penalty points. Too many points close the link, and ban the host if it is the offender. */
+	penalise(now: number, link: PeerLink | undefined, fault: Fault): void {
 		if (link?.isOpen !== true) return;
 		const { address, direction, host, swarmKey } = link.opened;
 		this.#emit({ type: "fault", link: link.opened.link, peer: link.peer, fault });
-		// A dialled host without a node has done nothing wrong, since another node named its address.
+		// This node dialled something that is not a node, such as a web server. The host is not penalised for that.
 		if (link.peer === null && direction === "dialled" && swarmKey === undefined)
-			return this.hangUp(now, link, ["no node there", fault.hint ?? []].flat().join(": "));
+			return this.close(now, link, fault.hint === undefined ? "no node there" : `no node there: ${fault.hint}`);
 		if (link.faults++ === 0) this.#emit(event("first-fault", { peer: link.peer, address, ...fault }));
-		const offender = this.#offender(link);
+		const offender = this.#offenderFor(link);
 		if (!this.#penalties.add(now, offender, fault.code)) return;
-		this.hangUp(now, link, "too many faults");
+		this.close(now, link, "too many faults");
 		if (offender !== host) return;
 		this.#emit({ type: "ban", host, forMs: BAN_MS });
 		this.#emit(event("banned", { host, minutes: BAN_MS / 60_000 }));
 	}
 
 	/**
-	 * To whom penalty points are assigned: to the host, or to the node if many share a host (on one machine, or behind a relay). They are assigned to the
-	 * link alone if it is not bound to a node yet, or if it was dialled because another node named the address.
+	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this machine, or a relay). They go only to the link if its peer
+	 * is unknown, or if a peer supplied the dialled address, since that peer could otherwise get an innocent host banned.
 	 */
-	#offender({ peer, opened }: PeerLink): string {
+	#offenderFor({ peer, opened }: PeerLink): string {
 		const isLearned = opened.direction === "dialled" && this.addressBook.learnedFrom(opened.address) !== null;
 		if (peer === null || isLearned) return `link ${opened.link}`;
 		return opened.loopback || opened.isRelayed === true ? `node ${peer}` : opened.host;
@@ -100,128 +100,133 @@ export class Links extends Map<number, PeerLink> {
 
 	// Received messages
 
-	/** Whether the message comes from the node to which the link belongs. The first message decides which node that is. */
-	identifies(now: number, link: PeerLink, received: Exclude<Received, { readonly kind: "fault" }>): boolean {
+	/** Binds a new link to the message's sender, and marks the link as alive. Returns false if the message must be ignored because of who sent it. */
+	acceptSender(now: number, link: PeerLink, received: Exclude<Received, { readonly kind: "fault" }>): boolean {
 		const message = received.kind === "message" ? received.message : null;
 		const forwarder = received.kind === "message" ? received.message.msg_forwarder : received.forwarder;
-		if (link.peer === null && !this.#begin(now, link, forwarder, message)) return false;
+		if (link.peer === null && !this.#onFirstMessage(now, link, forwarder, message)) return false;
 		if (forwarder !== link.peer) {
-			this.fault(now, link, { code: "wrong-forwarder", forwarder });
+			this.penalise(now, link, { code: "wrong-forwarder", forwarder });
 			return false;
 		}
 		link.markSeen(now);
-		this.#duplicates.received(now, link);
-		// Nodes that take part in the shared search have keys. A peer of the base protocol is never asked for one.
-		if (message?.msg_type === "HAVE") this.#sendIdentity(link, link.keyProof.ask());
-		// A fast link is worth keeping.
-		if (message?.msg_type === "PONG" && link.receivedPong(now))
+		this.#duplicates.onMessage(now, link);
+		// Only nodes in the shared search send HAVE, and they have keys. Waiting for it means that a peer of the base protocol is never asked for a key.
+		if (message?.msg_type === "HAVE") this.#sendIdentity(link, link.keyProof.request());
+		// The transport prefers to keep fast links.
+		if (message?.msg_type === "PONG" && link.onPong(now))
 			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
 		return true;
 	}
 
-	/** Whether the rate of this kind of message allows another one. There is no penalty for too many, because the peer may only forward them. */
-	admits(now: number, link: PeerLink, msg_type: MessageType): boolean {
+	/** Counts a message against the link's rate limit for its type. An excess is dropped without a penalty, because the peer may only be forwarding it. */
+	withinRate(now: number, link: PeerLink, msg_type: MessageType): boolean {
 		const { rate } = KINDS[msg_type];
-		const isAdmitted = rate === null || link.takeToken(now, msg_type, rate);
-		if (!isAdmitted) this.#emit({ type: "dropped", link: link.opened.link, msg_type });
-		return isAdmitted;
+		const isAllowed = rate === null || link.takeToken(now, msg_type, rate);
+		if (!isAllowed) this.#emit({ type: "dropped", link: link.opened.link, msg_type });
+		return isAllowed;
 	}
 
 	/** Binds the link to the sender of its first message. Returns false if that is not possible. */
-	#begin(now: number, link: PeerLink, id: number, message: AnyMessage | null): boolean {
-		const { keyedId } = link.keyProof;
-		if (keyedId !== null && id !== keyedId) {
-			// The claimed id does not belong to the key that the connection has proved. Nothing more is read.
-			this.fault(now, link, { code: "wrong-forwarder", forwarder: id });
-			this.hangUp(now, link, "not its id");
+	#onFirstMessage(now: number, link: PeerLink, id: number, message: AnyMessage | null): boolean {
+		const { requiredId } = link.keyProof;
+		if (requiredId !== null && id !== requiredId) {
+			// The id does not belong to the key that the DHT connection has proved.
+			this.penalise(now, link, { code: "wrong-forwarder", forwarder: id });
+			this.close(now, link, "not its id");
 			return false;
 		}
 		if (id === this.#options.id) {
-			this.#metOwnId(now, link);
+			this.#onOwnId(now, link);
 			return false;
 		}
-		if (this.#duplicates.isHeld(id, link)) {
-			// Another open link has proved this id, so only a proof is accepted here.
-			this.#sendIdentity(link, link.keyProof.ask());
-			// Both ends may wait for the other's proof here. While the other link is open, this address need not be dialled again.
+		if (this.#duplicates.isIdTaken(id, link)) {
+			// Another open link has proved this id, so this link stays unbound, and only KEY and PROOF are handled, until it proves the same key.
+			this.#sendIdentity(link, link.keyProof.request());
+			// This link may time out, with each end waiting for the other's proof. Recording the id prevents redials while the other link is open.
 			if (link.opened.direction === "dialled")
-				this.addressBook.learn(now, link.opened.address, { id, wasLinked: false, learnedFrom: "public" });
-			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.identify(now, link, message);
+				this.addressBook.addLearned(now, link.opened.address, { id, wasLinked: false, learnedFrom: "public" });
+			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.onIdentityMessage(now, link, message);
 			return false;
 		}
 		return this.#bind(now, link, id);
 	}
 
-	/** Either the node has dialled itself, or another node has the same id. It answers, so that the dialler learns of it too. */
-	#metOwnId(now: number, link: PeerLink): void {
+	/** Either this node has dialled itself, or another node has the same id. The accepting end sends a PONG, so that the dialling end notices too. */
+	#onOwnId(now: number, link: PeerLink): void {
 		const { address, direction } = link.opened;
 		if (direction === "accepted") this.#send(link, this.#base.createMessage("PONG", null));
 		this.#emit(event("own-id-met", { address, direction }));
-		this.hangUp(now, link, "own id");
-		if (direction === "dialled") this.addressBook.rest(now, address);
+		this.close(now, link, "own id");
+		if (direction === "dialled") this.addressBook.giveUp(now, address);
 	}
 
-	/** Returns false if the peer list is full. */
+	/** Assigns the link to the node with this id, and updates the peer list and the address book. Returns false if the peer list is full. */
 	#bind(now: number, link: PeerLink, id: number): boolean {
 		if (!this.#base.peers.hasRoomFor(id, true)) {
-			this.hangUp(now, link, "no room");
+			this.close(now, link, "no room");
 			return false;
 		}
-		const { address, direction, swarmKey, host } = link.opened;
+		const { address, direction, swarmKey } = link.opened;
 		link.peer = id;
 		this.#toBase(now, { type: "connected", peer: id });
-		this.#keys.learned(id, link.provedKey);
+		if (link.provedKey !== null) this.#keys.peerKeys.set(id, link.provedKey);
 		this.#assumedAlive.delete(id);
-		// Until a configured peer on this machine tells its id, the base protocol lists it under its port.
+		// If the peer was listed under its port but has another id, remove the placeholder.
 		const port = direction === "dialled" ? (parseAddress(address)?.port ?? id) : id;
 		if (this.#assumedAlive.delete(port)) this.#base.peers.delete(port);
 		link.markSeen(now);
 		this.#emit({ type: "trust", link: link.opened.link });
-		if (link.redialAddress === null) {
-			// A node that dialled this one may restart without its data. Then this node dials it.
-			const learned = { id, wasLinked: true, learnedFrom: reachOf(host) };
-			for (const guessed of guessedAddresses(link, id)) this.addressBook.learn(now, guessed, learned);
-		} else if (swarmKey === undefined) this.#replace(now, this.addressBook.answered(address, id), "moved on");
-		else this.#replace(now, this.addressBook.linkedInDht(now, link.redialAddress), "exchanged for another");
+		this.#updateAddressBook(now, link, id);
 		const overDht = swarmKey === undefined ? {} : { way: link.path, key: swarmKey };
 		this.#emit(event("link-opened", { peer: id, address, direction, ...overDht }));
 		const earlier = this.to(id);
-		this.#duplicates.bound(now, id, link);
-		if (swarmKey !== undefined) this.#duplicates.proved(link);
-		// Checks whether the earlier link is still open at the other end.
+		this.#duplicates.add(now, link);
+		if (swarmKey !== undefined) this.#duplicates.onKeyProved(link);
+		// A second link claims the same id. Find out whether the earlier link still works.
 		if (link.isContender && earlier !== undefined) this.#ping(now, earlier);
 		return true;
 	}
 
-	/** Closes the link to the address that the address book has replaced by another one, if any. It does so regularly, to mix the network. */
-	#replace(now: number, replaced: string | null, reason: string): void {
+	/** Records where a newly bound peer can be reached. If the address book chose this link to replace another, closes that one. */
+	#updateAddressBook(now: number, link: PeerLink, id: number): void {
+		const address = link.redialAddress;
+		if (address === null) {
+			// An inbound TCP link. Guess where the peer listens, so that this node can dial it if it restarts without its data.
+			const learned = { id, wasLinked: true, learnedFrom: reachOf(link.opened.host) };
+			for (const guess of guessedAddresses(link, id)) this.addressBook.addLearned(now, guess, learned);
+			return;
+		}
+		const isTcp = link.path === "tcp";
+		const replaced = isTcp ? this.addressBook.onAnswered(address, id) : this.addressBook.linkedInDht(now, address);
 		if (replaced === null) return;
-		for (const link of this.values()) if (link.redialAddress === replaced) this.hangUp(now, link, reason);
+		for (const other of this.values())
+			if (other.redialAddress === replaced) this.close(now, other, isTcp ? "moved on" : "exchanged for another");
 	}
 
 	// Keys
 
-	/** Processes a KEY or PROOF, by which the peer proves its key. */
-	identify(now: number, link: PeerLink, message: IdentityMessage): void {
-		if (!this.admits(now, link, message.msg_type)) return;
+	/** Handles a KEY or PROOF, the two messages by which a peer proves its key. */
+	onIdentityMessage(now: number, link: PeerLink, message: IdentityMessage): void {
+		if (!this.withinRate(now, link, message.msg_type)) return;
 		if (message.msg_type === "KEY")
-			return this.#sendIdentity(link, link.keyProof.asked(message, this.#duplicates.isHeld(message.msg_forwarder, link)));
-		const signature = link.keyProof.signatureIn(message);
-		if (signature !== null) this.#keys.check(link, signature);
+			return this.#sendIdentity(link, link.keyProof.onKey(message, this.#duplicates.isIdTaken(message.msg_forwarder, link)));
+		const signature = link.keyProof.signatureToVerify(message);
+		if (signature !== null) this.#keys.verify(link, signature);
 	}
 
 	/** The signature in the peer's PROOF is valid. */
-	proved(now: number, link: PeerLink): void {
+	onKeyProved(now: number, link: PeerLink): void {
 		const { keyProof } = link;
 		const { key, id } = keyProof.claimed!;
 		keyProof.provedKey = key;
 		this.#emit(event("key-proved", { peer: id, key }));
-		const isHeld = this.#duplicates.isHeld(id, link);
-		if (!isHeld) this.#sendIdentity(link, keyProof.answer());
+		const isIdTaken = this.#duplicates.isIdTaken(id, link);
+		if (!isIdTaken) this.#sendIdentity(link, keyProof.takeProof());
 		if (link.peer !== null) {
-			this.#duplicates.proved(link);
-			this.#keys.learned(link.peer, key);
-		} else if (isHeld) this.hangUp(now, link, "its id is taken");
+			this.#duplicates.onKeyProved(link);
+			this.#keys.peerKeys.set(link.peer, key);
+		} else if (isIdTaken) this.close(now, link, "its id is taken");
 		else this.#bind(now, link, id);
 	}
 
@@ -240,9 +245,8 @@ export class Links extends Map<number, PeerLink> {
 
 	// Addresses
 
-	dial(now: number): void {
-		const isLinked = (id: number | null, address: string): boolean => this.#isLinked(id, address);
-		for (const address of this.addressBook.due(now, isLinked))
+	dialDue(now: number): void {
+		for (const address of this.addressBook.due(now, this.#isLinked.bind(this)))
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
 	}
 
@@ -253,88 +257,89 @@ export class Links extends Map<number, PeerLink> {
 		return id !== null && this.to(id) !== undefined;
 	}
 
-	dialFailed(now: number, address: string, reason: string): void {
-		this.#emit(event(this.#lost(now, address) ? "peer-missed" : "dial-failed", { address, reason }));
+	onDialFailed(now: number, address: string, reason: string): void {
+		this.#emit(event(this.#onLost(now, address) ? "peer-missed" : "dial-failed", { address, reason }));
 	}
 
-	/** A dial or a link has ended. Returns whether to report it. Over the DHT both ends may have dialled, and the other connection may still be open. */
-	#lost(now: number, address: string): boolean {
+	/** Notifies the address book that a dial or link has ended, unless a second DHT link to the node is open. Returns whether a configured peer just went missing. */
+	#onLost(now: number, address: string): boolean {
 		const isLinked = keyIn(address) !== undefined && [...this.values()].some(({ redialAddress }) => redialAddress === address);
 		return !isLinked && this.addressBook.lost(now, address);
 	}
 
-	/** Learns the address of a PRIME's originator. If the message does not name one and comes from this machine, the id is taken for the port. */
-	learned(now: number, link: PeerLink, message: Prime): void {
-		const { msg_originator: id, msg_originator_addr: named } = message;
+	/** Adds the address of a PRIME's originator to the address book. If the message has none and comes from this machine, the id is assumed to be the port. */
+	learnAddress(now: number, link: PeerLink, message: Prime): void {
+		const { msg_originator: id, msg_originator_addr: advertised } = message;
 		const { swarmKey, host } = link.opened;
-		// A node on the DHT counts as distant, wherever its packets come from.
+		// A DHT peer counts as being on the internet, wherever its packets come from.
 		const learnedFrom = swarmKey === undefined ? reachOf(host) : "public";
-		if (named === undefined && learnedFrom === "loopback")
-			for (const guessed of guessedAddresses(link, id)) this.addressBook.learn(now, guessed, { id, wasLinked: false, learnedFrom });
-		const parsed = named === undefined ? undefined : parseAddress(named);
+		if (advertised === undefined && learnedFrom === "loopback")
+			for (const guessed of guessedAddresses(link, id)) this.addressBook.addLearned(now, guessed, { id, wasLinked: false, learnedFrom });
+		const parsed = advertised === undefined ? undefined : parseAddress(advertised);
 		if (parsed === undefined || !mayName(learnedFrom, parsed.host)) return;
 		const address = formatAddress(parsed);
 		const isPeer = id === link.peer;
-		if (isPeer) this.addressBook.forgetGuesses(id, address);
-		this.addressBook.learn(now, address, { id, wasLinked: isPeer, learnedFrom });
+		if (isPeer) this.addressBook.dropGuesses(id, address);
+		this.addressBook.addLearned(now, address, { id, wasLinked: isPeer, learnedFrom });
 	}
 
 	// Opening and closing
 
-	/** The node that dialled sends the first message, a PING, unless it is asleep. */
-	opened(now: number, opened: LinkOpened, isAwake: boolean): void {
+	/** The node that dialled sends the first message, a PING, unless its user has put it to sleep. */
+	onOpened(now: number, opened: LinkOpened): void {
 		const link = new PeerLink(now, opened, this.#prover);
 		this.set(opened.link, link);
 		if (opened.direction === "accepted") return;
-		this.addressBook.opened(now, opened.address);
-		if (isAwake) this.#ping(now, link);
+		this.addressBook.onOpened(now, opened.address);
+		if (this.#base.awake) this.#ping(now, link);
 	}
 
-	/** Closes links that are silent, and one of each two links to the same node. Called regularly. */
+	/** Closes silent links, and duplicate links whose time is up. Runs with the evict routine. */
 	evict(now: number): void {
-		this.#duplicates.resolve(now);
+		this.#duplicates.closeExpired(now);
 		for (const link of this.values())
-			if (link.isSilent(now, this.#options.timing.staleAfterMs)) this.hangUp(now, link, link.peer === null ? "silent" : "stale");
+			if (link.isSilent(now, this.#options.timing.staleAfterMs)) this.close(now, link, link.peer === null ? "silent" : "stale");
 	}
 
 	/** Closes a link. Messages that still arrive on it are not read. */
-	hangUp(now: number, link: PeerLink | undefined, reason: string): void {
+	close(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link?.isOpen !== true) return;
 		this.#emit({ type: "close-link", link: link.opened.link, reason });
-		this.closed(now, link, reason);
+		this.onClosed(now, link, reason);
 	}
 
-	closed(now: number, link: PeerLink | undefined, reason: string): void {
+	onClosed(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link === undefined) return;
-		const { link: number, address } = link.opened;
-		this.delete(number);
+		const { link: linkNumber, address } = link.opened;
+		this.delete(linkNumber);
 		link.isOpen = false;
 		if (link.redialAddress !== null) {
-			const isMissed = this.#lost(now, link.redialAddress);
+			const isFirstFailure = this.#onLost(now, link.redialAddress);
 			// A host that accepts the connection and sends no valid message counts as absent.
-			if (isMissed && link.peer === null && !OWN_REASONS.has(reason)) this.#emit(event("peer-missed", { address, reason }));
+			if (isFirstFailure && link.peer === null && !LOCAL_CLOSE_REASONS.has(reason)) this.#emit(event("peer-missed", { address, reason }));
 		}
 		if (link.peer === null) return;
-		this.#emit({ type: "unlinked", link: number });
+		this.#emit({ type: "unlinked", link: linkNumber });
 		this.#emit(event("link-closed", { peer: link.peer, reason, faults: link.faults }));
-		if (!this.#duplicates.closed(link)) this.#toBase(now, { type: "unlinked", peer: link.peer });
+		this.#duplicates.remove(link);
+		if (this.to(link.peer) === undefined) this.#toBase(now, { type: "unlinked", peer: link.peer });
 	}
 }
 
 /** Guessed addresses of a node: in the base protocol its id is its port. On this machine it may listen on IPv4 or IPv6. */
 function guessedAddresses({ opened: { host, loopback } }: PeerLink, id: number): string[] {
-	if (id < 1 || id > LARGEST_PORT) return [];
+	if (id < 1 || id > MAX_PORT) return [];
 	const hosts = loopback && host !== LOOPBACK ? [host, LOOPBACK] : [host];
-	return hosts.map((each) => formatAddress({ host: each, port: id }));
+	return hosts.map((guess) => formatAddress({ host: guess, port: id }));
 }
 
-const LARGEST_PORT = 65_535;
+const MAX_PORT = 65_535;
 
 /** Reasons for closing a link that have nothing to do with the other end. */
-const OWN_REASONS: ReadonlySet<string> = new Set(["slept", "reset", "own id"]);
+const LOCAL_CLOSE_REASONS: ReadonlySet<string> = new Set(["slept", "reset", "own id"]);
 
-/** The ids of the configured peers on this machine, which are their ports unless they say otherwise. */
+/** The ports of the configured peers on this machine, which are presumably also their ids. */
 export function peersAssumedAlive({ id, peers }: Pick<NodeOptions, "id" | "peers">): number[] {
-	const known = peers.flatMap((text) => parseAddress(text) ?? []);
-	return known.filter(({ host, port }) => port !== id && isLoopback(host)).map(({ port }) => port);
+	const addresses = peers.flatMap((text) => parseAddress(text) ?? []);
+	return addresses.filter(({ host, port }) => port !== id && isLoopback(host)).map(({ port }) => port);
 }

@@ -1,9 +1,10 @@
-// A connection to another node: its id and key, when it was last seen, the rates of its messages, and its protocol violations.
+// What the protocol knows about one link (an open connection): the peer's id and key, when it was last seen, its rate limits and its protocol violations.
+// links.ts owns these objects and makes the decisions.
 import { addressOfKey, parseAddress } from "../../common/address.ts";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { Liveness } from "../base/peers.ts";
 import type { LinkOpened, Recipient, LinkPath } from "../events.ts";
-import { FIRST_MESSAGE_MS } from "../limits.ts";
+import { FIRST_MESSAGE_TIMEOUT_MS } from "../limits.ts";
 import type { MessageType } from "../messages/kinds.ts";
 import { KeyProof, type Prover } from "./key-proof.ts";
 
@@ -16,14 +17,14 @@ export class PeerLink extends Liveness {
 	isOpen = true;
 	/** The version in which the peer writes messages of the shared search; null until its first HAVE. */
 	version: number | null = null;
-	/** A second link to the same peer, on which this node only answers while this one is open. */
+	/** A second link to the same peer, which is used only for replies while this link is open. See duplicate-links.ts. */
 	standby: PeerLink | null = null;
-	/** Whether this link claims the id of an earlier link that may still be open. */
+	/** True while this link claims, without proof, the id of an earlier link that is still being probed with a PING. */
 	isContender = false;
 	/** The number of protocol violations so far. The first one is logged. */
 	faults = 0;
 	/** The shortest time in which the peer has answered a PING; infinity before the first answer. */
-	roundTripMs = Number.POSITIVE_INFINITY;
+	roundTripMs = Infinity;
 	pingedAt: number | null = null;
 	readonly #buckets = new Map<MessageType | "forward", TokenBucket>();
 
@@ -39,29 +40,28 @@ export class PeerLink extends Liveness {
 	}
 
 	isSilent(now: number, staleAfterMs: number): boolean {
-		return this.silentMs(now) > (this.peer === null ? FIRST_MESSAGE_MS : staleAfterMs);
+		return this.silentMs(now) > (this.peer === null ? FIRST_MESSAGE_TIMEOUT_MS : staleAfterMs);
 	}
 
 	/** The peer has answered a PING. Returns whether it was faster than ever before. */
-	receivedPong(now: number): boolean {
-		const afterMs = this.pingedAt === null ? Number.POSITIVE_INFINITY : now - this.pingedAt;
+	onPong(now: number): boolean {
+		const afterMs = this.pingedAt === null ? Infinity : now - this.pingedAt;
 		this.pingedAt = null;
 		if (afterMs >= this.roundTripMs) return false;
 		this.roundTripMs = afterMs;
 		return true;
 	}
 
-	/** Whether the rate of this kind of message allows another one. */
+	/** Returns false if the rate limit is exceeded. There is one limit for each received type, and one for the messages that this node forwards. */
 	takeToken(now: number, type: MessageType | "forward", rate: Rate): boolean {
-		let bucket = this.#buckets.get(type);
-		if (bucket === undefined) this.#buckets.set(type, (bucket = new TokenBucket(now, rate)));
-		return bucket.take(now);
+		if (!this.#buckets.has(type)) this.#buckets.set(type, new TokenBucket(now, rate));
+		return this.#buckets.get(type)!.take(now);
 	}
 
 	/** The link as the recipient of a message. Until the node has sent its id, the id of its key or the dialled port is used instead. */
 	get recipient(): Recipient {
 		const { link, address } = this.opened;
-		return { link, peer: this.peer ?? this.keyProof.keyedId ?? parseAddress(address)?.port ?? 0 };
+		return { link, peer: this.peer ?? this.keyProof.requiredId ?? parseAddress(address)?.port ?? 0 };
 	}
 
 	/** Where the peer can be dialled again; null for an accepted TCP connection, since it does not come from the port on which the peer listens. */

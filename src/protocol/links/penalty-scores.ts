@@ -2,7 +2,7 @@
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { HOST_PENALTIES } from "../../common/penalties.ts";
 import type { LineFault } from "../base/messages.ts";
-import { BAN_POINTS, FAULT_HALF_LIFE_MS, FAULT_HOSTS_MAX } from "../limits.ts";
+import { BAN_POINTS, PENALTY_HALF_LIFE_MS, MAX_OFFENDERS } from "../limits.ts";
 
 /** The code of a violation and its details. hint: the likely mistake, in words. */
 export type Fault = { readonly hint?: string | undefined } & (
@@ -13,22 +13,22 @@ export type Fault = { readonly hint?: string | undefined } & (
 	| { readonly code: "false-claim" | "relayed-false-claim"; readonly exponent: number }
 );
 
-/** The penalty points of each offender, which are halved regularly. */
+/** The penalty points of each offender (a host, a node or a link). They decay exponentially. */
 export class PenaltyScores {
-	readonly #accounts = new Map<string, { points: number; at: number }>();
+	readonly #scores = new Map<string, { points: number; at: number }>();
 
 	/** Adds the points of a violation. Returns whether the offender has reached BAN_POINTS, after which its points start from 0. */
 	add(now: number, offender: string, code: Fault["code"]): boolean {
 		const points = this.points(now, offender) + HOST_PENALTIES[code];
-		this.#accounts.delete(offender);
+		this.#scores.delete(offender);
 		if (points >= BAN_POINTS) return true;
-		this.#accounts.set(offender, { points, at: now });
-		dropOldest(this.#accounts, FAULT_HOSTS_MAX);
+		this.#scores.set(offender, { points, at: now });
+		dropOldest(this.#scores, MAX_OFFENDERS);
 		return false;
 	}
 
 	points(now: number, offender: string): number {
-		const account = this.#accounts.get(offender);
-		return account === undefined ? 0 : account.points * 0.5 ** ((now - account.at) / FAULT_HALF_LIFE_MS);
+		const score = this.#scores.get(offender);
+		return score === undefined ? 0 : score.points * 0.5 ** ((now - score.at) / PENALTY_HALF_LIFE_MS);
 	}
 }

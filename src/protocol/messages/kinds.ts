@@ -1,5 +1,5 @@
-// All kinds of messages, and the form of those that the base protocol does not know. To add a kind, add a member to AnyMessage and a row to KINDS. The
-// compiler then names the places that have to handle it: readers.ts and ../node.ts.
+// All message types: PING, PONG and PRIME of the base protocol, and this program's extensions (docs/EXTENSIONS.md). To add a type, add a member to
+// AnyMessage and a row to KINDS. The compiler then points to the places that must handle it: readers.ts and ../node.ts.
 import type { SharedPayload } from "../../search/payloads.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Envelope, Prime, Probe } from "../base/messages.ts";
@@ -12,7 +12,7 @@ export type MessageOf<Type extends MessageType> = Extract<AnyMessage, { readonly
 interface Kind {
 	/** The rate that is accepted on one link; null if it is unlimited. */
 	readonly rate: Rate | null;
-	/** Write-ahead: whether messages of this kind may depend on records, so that they are sent only after all earlier records are stored. */
+	/** Write-ahead: whether such a message may refer to data that is still being stored, and so must wait until all earlier writes have finished. */
 	readonly waitsForRecords: boolean;
 }
 
@@ -26,7 +26,7 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: true },
-	// The batches in a RESULT come from the database, so they are already stored.
+	// A RESULT carries batches of signed results that come from the database, so they are already stored.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
@@ -56,7 +56,7 @@ export function primeText({ msg_originator, msg_id, data, msg_originator_addr = 
 // KEY and PROOF, by which two peers prove their keys to each other.
 
 export type IdentityPayload =
-	/** Names the sender's key, and a challenge that the other end should sign. */
+	/** The sender's public key, and a challenge for the other end to sign. */
 	| { readonly msg_type: "KEY"; readonly data: { readonly key: string; readonly challenge: string } }
 	/** The signature that the other end's challenge asked for. */
 	| { readonly msg_type: "PROOF"; readonly data: { readonly sig: string } };
@@ -65,27 +65,28 @@ export type IdentityMessage = Envelope & IdentityPayload;
 
 // The messages of the shared search. A node sends them only to peers that have sent a HAVE, and so take part in the search. src/search reads their data.
 
-/** version: 1 if wireForm() is to write the message in that version, in which data is a single item. Here it is a list in every version. */
+/** In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without the list, as version 1 expects. */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 
-/** The type as one of the shared search; undefined if it is not. */
+/** Returns the type if it belongs to the shared search, otherwise undefined. */
 export function sharedTypeOf(msg_type: string): SharedMessage["msg_type"] | undefined {
 	return (["LEASE", "HAVE", "WANT", "RESULT", "PIECE"] as const).find((type) => type === msg_type);
 }
 
 /** The ttl that nodes of version 1 expect in a LEASE. */
-const LEASE_TTL_OF_VERSION_1 = 8;
+const VERSION_1_LEASE_TTL = 8;
 
-/** Converts a message for a node of version 1: into several, with one item in each. Two batches with the same number stay together, since they prove a fork. */
-export function inVersion1(message: SharedMessage): SharedMessage[] {
+/** Splits a message for a peer that speaks version 1 of the shared search, which expects one item per message. */
+export function splitForVersion1(message: SharedMessage): SharedMessage[] {
 	switch (message.msg_type) {
 		case "LEASE":
-			return message.data.map((lease) => ({ ...message, data: [lease], ttl: LEASE_TTL_OF_VERSION_1, version: 1 }));
+			return message.data.map((lease) => ({ ...message, data: [lease], ttl: VERSION_1_LEASE_TTL, version: 1 }));
 		case "WANT":
 			return message.data.map((want) => ({ ...message, data: [want], version: 1 }));
 		case "RESULT": {
-			const [one, other] = message.data;
-			if (one?.key === other?.key && one?.seq === other?.seq) return [message];
+			// Two batches with the same key and number stay together, because the pair proves that the key signed conflicting batches.
+			const [a, b] = message.data;
+			if (a?.key === b?.key && a?.seq === b?.seq) return [message];
 			return message.data.map((batch) => ({ ...message, data: [batch] }));
 		}
 		default:
@@ -100,5 +101,6 @@ export function wireForm(message: AnyMessage): object {
 	if (rest.msg_type === "LEASE") return { ...rest, data: rest.data[0] };
 	const [want] = (rest as MessageOf<"WANT">).data;
 	const [key, from, batches] = want!;
+	// "pages" is the wire name for batches.
 	return { ...rest, data: { key, from, pages: batches } };
 }

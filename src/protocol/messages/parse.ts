@@ -1,24 +1,25 @@
-// Parses a line into a typed message or a protocol violation. Parsing never throws.
+// Parses a line from a peer into a typed message or a protocol violation ("fault"). Parsing never throws. For invalid lines it also guesses what the author
+// of the peer did wrong.
 import { readLine, type Received as ReceivedOf } from "../base/messages.ts";
-import { JSON_DEPTH_MAX, SHORT_LINE_CHARACTERS } from "../limits.ts";
+import { MAX_JSON_DEPTH, SHORT_LINE_LENGTH } from "../limits.ts";
 import type { Fault } from "../links/penalty-scores.ts";
 import type { AnyMessage } from "./kinds.ts";
 import { READERS } from "./readers.ts";
 
 export type Received = ReceivedOf<AnyMessage, Fault>;
 
-/** Parses a line without its newline. Most lines are short messages. Only the others are searched for deep nesting. */
+/** Parses a line without its newline. Most lines are short valid messages, which need not be scanned for deep nesting. */
 export function parseMessage(line: string): Received {
-	if (line.length <= SHORT_LINE_CHARACTERS) {
+	if (line.length <= SHORT_LINE_LENGTH) {
 		const received = readLine(line, READERS);
 		if (received.kind === "message") return received;
 	}
-	return deeperThan(line, JSON_DEPTH_MAX) ? { kind: "fault", fault: { code: "too-deep" } } : readLine(line, READERS);
+	return isNestedDeeperThan(line, MAX_JSON_DEPTH) ? { kind: "fault", fault: { code: "too-deep" } } : readLine(line, READERS);
 }
 
-/** Whether brackets outside of strings are nested more deeply than the limit. A line with few brackets is not searched at all. */
-function deeperThan(line: string, limit: number): boolean {
-	if (!hasMore(line, "{", limit / 2) && !hasMore(line, "[", limit / 2)) return false;
+/** Whether brackets outside of strings are nested more deeply than the limit. A line with few brackets is not scanned at all. */
+function isNestedDeeperThan(line: string, limit: number): boolean {
+	if (!occursMoreThan(line, "{", limit / 2) && !occursMoreThan(line, "[", limit / 2)) return false;
 	let depth = 0;
 	let inString = false;
 	for (let index = 0; index < line.length; index++) {
@@ -34,10 +35,12 @@ function deeperThan(line: string, limit: number): boolean {
 	return false;
 }
 
-/** Whether the line contains the bracket more than `count` times. */
-function hasMore(line: string, bracket: string, count: number): boolean {
-	let at = -1;
-	for (let found = 0; found <= count; found++) if ((at = line.indexOf(bracket, at + 1)) < 0) return false;
+function occursMoreThan(line: string, bracket: string, count: number): boolean {
+	let index = -1;
+	for (let found = 0; found <= count; found++) {
+		index = line.indexOf(bracket, index + 1);
+		if (index < 0) return false;
+	}
 	return true;
 }
 
@@ -52,31 +55,30 @@ const CLOSE_BRACE = 125;
 
 /** Patterns of invalid lines, the most likely first. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
-	[/^[A-Z]+ \S+ HTTP\/\d/, "it speaks HTTP; here a line of JSON goes over TCP"],
-	[/^HTTP\/\d/, "it answers in HTTP; here a line of JSON goes over TCP"],
-	[/^\uFEFF/, "a byte-order mark stands before the JSON: write UTF-8 without it"],
+	[/^[A-Z]+ \S+ HTTP\/\d/, "it speaks HTTP; this protocol is lines of JSON over plain TCP"],
+	[/^HTTP\/\d/, "it answers in HTTP; this protocol is lines of JSON over plain TCP"],
+	[/^\uFEFF/, "a byte-order mark precedes the JSON: write UTF-8 without it"],
 	[/^\0?\{\0/, "it is UTF-16: write UTF-8"],
-	[/^[^\s{[]{1,4}\{ ?"/, "something stands before the JSON, perhaps its length: write the bare text"],
-	[/^\{ ?'/, "single quotes: JSON has double ones"],
-	[/^ *\{ *$/, "the JSON goes over several lines: a message is one line"],
+	[/^[^\s{[]{1,4}\{ ?"/, "something precedes the JSON, perhaps its length: write only the text"],
+	[/^\{ ?'/, "single quotes: JSON needs double quotes"],
+	[/^ *\{ *$/, "the JSON spans several lines: a message is one line"],
 	[/\} *\{/, "two messages on one line: each ends with a newline"],
-	[/\} *\\n/, "a backslash and an n stand for the newline: write the byte 10"],
-	[/^"\{/, "the JSON is text within JSON: encode it once"],
-	[/"msg_(id|forwarder|originator)": ?"\d+"/, "its numbers are text: leave out their quotes"],
+	[/\} *\\n/, "a backslash and an n instead of a newline: write the byte 10"],
+	[/^"\{/, "the JSON is encoded twice, as a string: encode it once"],
+	[/"msg_(id|forwarder|originator)": ?"\d+"/, "its numbers are strings: leave out their quotes"],
 ];
-/** How many characters of a line are searched for mistakes. */
-const CHARACTERS = 4_096;
+const MAX_SEARCHED_LENGTH = 4_096;
 
 const NO_NEWLINE = "no newline at the end of its message: a message is a line, and ends with \\n";
 
 /** The likely mistake in an invalid line; undefined if none is recognized. */
 export function mistakeIn(line: string): string | undefined {
-	const text = line.slice(0, CHARACTERS);
+	const text = line.slice(0, MAX_SEARCHED_LENGTH);
 	return MISTAKES.find(([pattern]) => pattern.test(text))?.[1];
 }
 
-/** The likely mistake in the incomplete last line of a link; undefined if the line was only cut off. */
+/** The likely mistake of a peer that sent this text and disconnected without a newline; undefined if the text merely seems to be cut off. */
 export function mistakeInRest(rest: string): string | undefined {
-	const isWhole = /^[^{]{0,4}\{.*\}\s*$/s.test(rest);
-	return isWhole ? (mistakeIn(rest) ?? NO_NEWLINE) : undefined;
+	const isCompleteJson = /^[^{]{0,4}\{.*\}\s*$/s.test(rest);
+	return isCompleteJson ? (mistakeIn(rest) ?? NO_NEWLINE) : undefined;
 }

@@ -1,8 +1,9 @@
-// Reads the messages of each kind from JSON. Only known fields are copied, so nothing unknown is forwarded.
+// One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and ttl) is valid, and the reader validates the rest.
+// Only known fields are copied, so nothing unknown is ever forwarded.
 import { fieldsOf, isSignature, readBatches } from "../../search/batch.ts";
 import { isKey } from "../../search/record.ts";
 import { readHave, readLeases, readProofPiece, readWants } from "../../search/payloads.ts";
-import { type BadField, type Envelope, envelopeOf, type Reader, readPrime, readProbe, type Wire } from "../base/messages.ts";
+import { type BadField, type Enveloped, envelopeOf, type Reader, readPrime, readProbe, type Wire } from "../base/messages.ts";
 import type { AnyMessage, MessageOf, MessageType, PrimeMessage } from "./kinds.ts";
 
 /** Each reader returns the message, or the name of an invalid field. */
@@ -21,9 +22,9 @@ const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 
 export const READERS: ReadonlyMap<string, Reader<AnyMessage>> = new Map(Object.entries(READER_OF));
 
-/** Makes a reader for messages that are not forwarded, so that their sender is also their originator. */
-function readerOf<Type extends string, Data>(msg_type: Type, read: (data: unknown) => Data | undefined) {
-	return (wire: Wire): (Envelope & { readonly msg_type: Type; readonly data: Data }) | BadField => {
+/** Makes a reader for a type that is never forwarded, so the sender must also be the originator. */
+function readerOf<Type extends string, Data>(msg_type: Type, read: (data: unknown) => Data | undefined): Reader<Enveloped<Type, Data>> {
+	return (wire) => {
 		if (wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 		const data = read(wire["data"]);
 		return data === undefined ? "data" : { msg_type, ...envelopeOf(wire), data };
@@ -49,7 +50,7 @@ function readProof(data: unknown) {
 }
 
 function readLeaseMessage(wire: Wire): MessageOf<"LEASE"> | BadField {
-	// A node of version 1 forwards single leases of others. A list always comes from its sender.
+	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it holds a list, and is never forwarded as it is.
 	if (Array.isArray(wire["data"]) && wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 	const data = readLeases(wire["data"]);
 	return data === undefined ? "data" : { msg_type: "LEASE", ...envelopeOf(wire), data };

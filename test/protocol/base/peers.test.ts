@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { PEERS_MAX, PEERS_BY_GOSSIP_MAX } from "../../../src/protocol/base/limits.ts";
+import { PEERS_MAX, MAX_INDIRECT_PEERS } from "../../../src/protocol/base/limits.ts";
 import { Peers } from "../../../src/protocol/base/peers.ts";
 
 describe("the peer list", () => {
@@ -46,7 +46,7 @@ describe("the peer list", () => {
 
 	it("has room for peers that connect themselves, even after a flood of announced ones", () => {
 		const peers = new Peers();
-		for (let id = 0; id < PEERS_MAX + 5; id++) expect(peers.markSeen(0, id, false) === undefined).toBe(id >= PEERS_BY_GOSSIP_MAX);
+		for (let id = 0; id < PEERS_MAX + 5; id++) expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
 		for (let id = PEERS_MAX; id < 2 * PEERS_MAX; id++) peers.markSeen(0, id, true);
 		expect(peers.size).toBe(PEERS_MAX);
 		expect(peers.markSeen(1, 0, false)?.lastSeenAt).toBe(1);
@@ -54,7 +54,7 @@ describe("the peer list", () => {
 		expect([...peers]).toEqual([]);
 	});
 
-	it("gives all that can be spoken to but the named", () => {
+	it("lists the connected peers, without the excluded ones", () => {
 		const peers = new Peers();
 		for (const id of [1, 2, 3]) peers.markSeen(0, id, true)!.isLinked = true;
 		peers.markSeen(0, 4, false);

@@ -12,7 +12,7 @@ describe("the routines", () => {
 	it("begin at a random time within 2 s after the start", async () => {
 		await fc.assert(
 			fc.property(fc.double({ min: 0, max: 0.999_999, noNaN: true }), (random) => {
-				const routines = new Routines(TIMING, { random: () => random });
+				const routines = new Routines(TIMING, () => random);
 				expect(routines.nextAt()).toBe(Number.POSITIVE_INFINITY);
 				routines.start(1_000);
 				expect(routines.nextAt()).toBeLessThan(1_000 + START_JITTER_MS);
@@ -22,7 +22,7 @@ describe("the routines", () => {
 	});
 
 	it("begin with the search at once if the node does not pause between searches", () => {
-		const routines = new Routines({ ...TIMING, generateEveryMs: 0 }, { random: () => 0.5 });
+		const routines = new Routines({ ...TIMING, generateEveryMs: 0 }, () => 0.5);
 		routines.start(1_000);
 		expect(routinesDue(routines, 1_000)).toEqual(["generate"]);
 	});
@@ -30,7 +30,7 @@ describe("the routines", () => {
 	it("are due once in each period, even if they are called late", async () => {
 		await fc.assert(
 			fc.property(fc.array(fc.double({ min: 0, max: 70_000, noNaN: true }), { maxLength: 50 }), (passes) => {
-				const routines = new Routines(TIMING, { random: () => 0.25 });
+				const routines = new Routines(TIMING, () => 0.25);
 				routines.start(1.79e12);
 				let now = 1.79e12;
 				for (const pass of passes) {
@@ -42,7 +42,7 @@ describe("the routines", () => {
 				}
 			}),
 		);
-		const beat = new Routines(TIMING, { random: () => 0 });
+		const beat = new Routines(TIMING, () => 0);
 		beat.start(0);
 		expect(beat.due(300)).toContainEqual({ routine: "evict", lateMs: 300 });
 		expect(beat.due(999)).toEqual([]);

@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { ORIGINATORS_MAX, SEEN_MESSAGES_MAX } from "../../../src/protocol/base/limits.ts";
+import { MAX_ORIGINATORS, MAX_SEEN_PER_ORIGINATOR } from "../../../src/protocol/base/limits.ts";
 import { SeenMessages } from "../../../src/protocol/base/seen-messages.ts";
 
 const step = fc.record({
 	originator: fc.nat(3),
-	id: fc.nat(2 * SEEN_MESSAGES_MAX),
+	id: fc.nat(2 * MAX_SEEN_PER_ORIGINATOR),
 	forgets: fc.integer({ min: 0, max: 99 }).map((n) => n === 0),
 });
 
@@ -20,7 +20,7 @@ it("recognises exactly the latest messages of each originator", async () => {
 				const isNew = !ids.includes(id);
 				expect(seen.has(originator, id)).toBe(!isNew);
 				expect(seen.remember(originator, id)).toBe(isNew);
-				latest.set(originator, isNew ? [...ids, id].slice(-SEEN_MESSAGES_MAX) : ids);
+				latest.set(originator, isNew ? [...ids, id].slice(-MAX_SEEN_PER_ORIGINATOR) : ids);
 			}
 		}),
 		{ numRuns: 20 },
@@ -38,8 +38,8 @@ it("a flood from one originator does not displace the messages of others", () =>
 
 it("forgets the oldest originators when there are too many", () => {
 	const seen = new SeenMessages();
-	for (let name = 0; name <= ORIGINATORS_MAX; name++) seen.remember(name, 1);
+	for (let name = 0; name <= MAX_ORIGINATORS; name++) seen.remember(name, 1);
 	expect(seen.has(0, 1)).toBe(false);
 	expect(seen.has(1, 1)).toBe(true);
-	expect(seen.has(ORIGINATORS_MAX, 1)).toBe(true);
+	expect(seen.has(MAX_ORIGINATORS, 1)).toBe(true);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { PenaltyScores } from "../../../src/protocol/links/penalty-scores.ts";
-import { FAULT_HALF_LIFE_MS, FAULT_HOSTS_MAX } from "../../../src/protocol/limits.ts";
+import { PENALTY_HALF_LIFE_MS, MAX_OFFENDERS } from "../../../src/protocol/limits.ts";
 
 describe("penalty points", () => {
 	it("reach the limit at a hundred, and then start from 0", () => {
@@ -14,18 +14,18 @@ describe("penalty points", () => {
 	it("are halved regularly", () => {
 		const faults = new PenaltyScores();
 		faults.add(0, "a", "line-too-long");
-		expect(faults.points(FAULT_HALF_LIFE_MS, "a")).toBe(25);
-		expect(faults.points(2 * FAULT_HALF_LIFE_MS, "a")).toBe(12.5);
+		expect(faults.points(PENALTY_HALF_LIFE_MS, "a")).toBe(25);
+		expect(faults.points(2 * PENALTY_HALF_LIFE_MS, "a")).toBe(12.5);
 		// One small violation per minute never reaches the limit.
 		for (let minute = 1; minute < 1_000; minute++) expect(faults.add(minute * 60_000, "c", "relayed-false-claim")).toBe(false);
 	});
 
 	it("are remembered for a limited number of hosts, the latest ones", () => {
 		const faults = new PenaltyScores();
-		for (let host = 0; host <= FAULT_HOSTS_MAX; host++) faults.add(0, `host ${host}`, "not-json");
-		const kept = Array.from({ length: FAULT_HOSTS_MAX + 1 }, (_, host) => faults.points(0, `host ${host}`)).filter((points) => points > 0);
-		expect(kept).toHaveLength(FAULT_HOSTS_MAX);
+		for (let host = 0; host <= MAX_OFFENDERS; host++) faults.add(0, `host ${host}`, "not-json");
+		const kept = Array.from({ length: MAX_OFFENDERS + 1 }, (_, host) => faults.points(0, `host ${host}`)).filter((points) => points > 0);
+		expect(kept).toHaveLength(MAX_OFFENDERS);
 		expect(faults.points(0, "host 0")).toBe(0);
-		expect(faults.points(0, `host ${FAULT_HOSTS_MAX}`)).toBe(20);
+		expect(faults.points(0, `host ${MAX_OFFENDERS}`)).toBe(20);
 	});
 });

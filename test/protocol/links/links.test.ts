@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { LinkOpened } from "../../../src/protocol/events.ts";
-import { FIRST_MESSAGE_MS, PRIME_RATE } from "../../../src/protocol/limits.ts";
+import { FIRST_MESSAGE_TIMEOUT_MS, PRIME_RATE } from "../../../src/protocol/limits.ts";
 import { PeerLink } from "../../../src/protocol/links/peer-link.ts";
 
-const prover = { own: null, challenge: () => "", sign: () => "" };
+const prover = { self: null, challenge: () => "", sign: () => "" };
 
 function opened(link: number, direction: LinkOpened["direction"] = "accepted"): LinkOpened {
 	return { link, direction, address: "127.0.0.1:5002", host: "127.0.0.1", loopback: true };
@@ -14,18 +14,18 @@ function open(now: number, link: number, direction?: LinkOpened["direction"]): P
 }
 
 describe("a link", () => {
-	it("counts as silent after a time in which this node itself was not suspended", () => {
+	it("counts as silent after a timeout, not counting time in which this node was suspended", () => {
 		const [fresh, bound] = [open(0, 1), open(0, 2)];
 		bound.peer = 7;
 		const silentAt = (now: number): PeerLink[] => [fresh, bound].filter((link) => link.isSilent(now, 5_000));
-		expect(silentAt(FIRST_MESSAGE_MS)).toEqual([bound]);
+		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS)).toEqual([bound]);
 		bound.markSeen(6_000);
-		expect(silentAt(FIRST_MESSAGE_MS + 1)).toEqual([fresh]);
-		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_MS + 1, 2);
-		expect(silentAt(FIRST_MESSAGE_MS + 1)).toEqual([]);
+		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1)).toEqual([fresh]);
+		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_TIMEOUT_MS + 1, 2);
+		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1)).toEqual([]);
 		// The extension never exceeds the silence itself.
-		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_MS + 1, 1e9);
-		expect(silentAt(FIRST_MESSAGE_MS + 1 + 5_001)).toEqual([bound]);
+		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_TIMEOUT_MS + 1, 1e9);
+		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1 + 5_001)).toEqual([bound]);
 	});
 
 	it("accepts a burst of new primes, and then a limited number per second", () => {

@@ -10,13 +10,13 @@ it.each([
 	["a web server", "HTTP/1.1 400 Bad Request", /HTTP.*TCP/],
 	["a StreamWriter of C#", `\uFEFF${LINE}`, /byte-order mark/],
 	["Encoding.Unicode of C#", LINE.replaceAll(/./g, "$&\0"), /UTF-16/],
-	["DataOutputStream.writeUTF() of Java", `\0z${LINE}`, /before the JSON/],
+	["DataOutputStream.writeUTF() of Java", `\0z${LINE}`, /precedes the JSON/],
 	["print() of a dictionary in Python", "{'msg_type': 'PING', 'data': None}", /quotes/],
 	["json.dumps(message, indent=2) of Python", "{", /one line/],
 	["a forgotten newline", LINE + LINE, /newline/],
 	["echo '...\\n' of a shell", `${LINE}\\n`, /byte 10/],
 	["JSON.stringify() called twice", JSON.stringify(LINE), /once/],
-	["numbers read from the command line", LINE.replaceAll("5002", '"5002"'), /text/],
+	["numbers read from the command line", LINE.replaceAll("5002", '"5002"'), /strings/],
 ])("%s", (_, line, says) => {
 	expect(parseMessage(line).kind).toBe("fault");
 	expect(mistakeIn(line)).toMatch(says);

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ADDRESS_CHARACTERS, VALID_TTL_MAX, TYPE_CHARACTERS } from "../../../src/protocol/base/limits.ts";
+import { MAX_ADDRESS_LENGTH, VALID_TTL_MAX, MAX_LOGGED_TYPE_LENGTH } from "../../../src/protocol/base/limits.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 
@@ -27,7 +27,7 @@ const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 			msg_originator: count,
 			ttl: fc.nat(VALID_TTL_MAX),
 			data: fc.integer({ min: 2, max: Number.MAX_SAFE_INTEGER }),
-			msg_originator_addr: fc.string({ maxLength: ADDRESS_CHARACTERS }),
+			msg_originator_addr: fc.string({ maxLength: MAX_ADDRESS_LENGTH }),
 		},
 		{ requiredKeys: ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"] },
 	),
@@ -115,7 +115,7 @@ describe("a line", () => {
 		["data", "521"],
 		["msg_originator_addr", 5001],
 		["msg_originator_addr", null],
-		["msg_originator_addr", "a".repeat(ADDRESS_CHARACTERS + 1)],
+		["msg_originator_addr", "a".repeat(MAX_ADDRESS_LENGTH + 1)],
 	])("with %s %j is invalid", (field, value) => {
 		expect(fault(JSON.stringify({ ...PRIME, [field]: value }))).toEqual({ code: "bad-field", field });
 	});
@@ -136,6 +136,6 @@ describe("a line", () => {
 			forwarder: 5001,
 		});
 		const long = parseMessage(JSON.stringify({ msg_type: "X".repeat(9_999), msg_forwarder: 1 }));
-		expect(long).toEqual({ kind: "unknown", type: "X".repeat(TYPE_CHARACTERS), forwarder: 1 });
+		expect(long).toEqual({ kind: "unknown", type: "X".repeat(MAX_LOGGED_TYPE_LENGTH), forwarder: 1 });
 	});
 });

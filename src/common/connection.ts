@@ -1,0 +1,22 @@
+// The types that the network layer (src/net) and the protocol (src/protocol) share, since neither imports from the other.
+
+/** What is known about a connection when it opens. */
+export interface ConnectionInfo {
+	/** "dialled" if this node opened the connection, "accepted" if the other end did. */
+	readonly direction: "dialled" | "accepted";
+	/** HOST:PORT, as dialled or as the remote socket reports it. Over the DHT (distributed hash table): udp:HOST:PORT. */
+	readonly address: string;
+	/** The remote IP address without the port. Limits, penalties and bans apply to it. */
+	readonly host: string;
+	/** The channel binding: a secret that only the two ends of an encrypted connection can derive, in base64url. Proofs of identity include it. */
+	readonly binding?: string | undefined;
+	/** Only over the DHT: the other end's Ed25519 key in base64url, which the connection itself has proved. */
+	readonly swarmKey?: string | undefined;
+	/** Only for a browser: the name that its user has chosen. It is not verified. */
+	readonly name?: string | undefined;
+	/** Whether another node relays the connection. The host is then that of the relay. */
+	readonly isRelayed?: boolean | undefined;
+}
+
+/** A reason to keep a connection when there are too many: it delivered something new and valid, or it answered a PING in afterMs. */
+export type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
