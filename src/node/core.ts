@@ -1,5 +1,6 @@
-// The whole node as one state machine without I/O. It joins two smaller ones: what the protocol wants searched goes to the search, what the search
-// finds or sends goes to the protocol, and everything else leaves as outputs. events.ts documents inputs and outputs, driver.ts performs them.
+// The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the protocol (`node`) and the search for primes: it routes each
+// input to the one that handles it, passes outputs that are meant for the other one across, and returns the remaining outputs to the caller.
+// events.ts lists the inputs and outputs, and driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
 import type { Alone, AloneInput } from "../search/alone.ts";
@@ -10,12 +11,12 @@ import type { Input, Output } from "./events.ts";
 
 export class Core {
 	readonly node: Node;
-	/** At most one of the two: the search of this node by itself, or together with others. */
+	/** At most one of these is set: the node searches either on its own or together with its peers. */
 	readonly alone: Alone | null;
 	readonly shared: SharedSearch | null;
 	#outputs: Output[] = [];
 
-	/** create-core.ts makes a node that searches. Without a search, this one only passes on what others find. */
+	/** Without a search, the node only verifies and forwards what others find. create-core.ts builds a core with a search. */
 	constructor(node: Node, search: { readonly alone?: Alone; readonly shared?: SharedSearch } = {}) {
 		this.node = node;
 		this.alone = search.alone ?? null;
@@ -28,10 +29,9 @@ export class Core {
 		return this.#outputs;
 	}
 
-	/** When to send "timer" next, at the latest. */
+	/** When the caller must send the next "timer" input. */
 	timerAt(): number {
-		const never = Number.POSITIVE_INFINITY;
-		return this.node.base.awake ? Math.min(this.node.timerAt(), this.shared?.timerAt() ?? never) : never;
+		return this.node.base.awake ? Math.min(this.node.timerAt(), this.shared?.timerAt() ?? Infinity) : Infinity;
 	}
 
 	/** Whether every exponent of the search range has a result, and the peers have received this node's results. */
@@ -82,11 +82,15 @@ export class Core {
 				case "shared-message":
 					this.#toSearch(now, output);
 					break;
+				case "check":
+					this.#outputs.push(output);
+					this.#toSearch(now, { type: "claim-test-started", exponent: output.exponent });
+					break;
 				default:
+					// The search needs to know which primes were announced, to work out who found them.
 					if (output.type === "message-received" && output.message.msg_type === "PRIME")
 						this.shared?.finders.claimed(now, output.message.data);
 					this.#outputs.push(output);
-					if (output.type === "check") this.#toSearch(now, { type: "claim-test-started", exponent: output.exponent });
 			}
 	}
 

@@ -1,6 +1,5 @@
-// Composes a node that searches, alone or together with others. The daemon's is made in src/daemon/create-node.ts.
-//
-// A node without a file system, such as one in a browser tab:
+// Builds the core of a node that searches for primes, alone or together with its peers. The daemon calls createCore() and adds its own driver. A node without
+// a file system, such as one in a browser tab, calls startNode():
 //
 //	const { core, driver } = startNode(options, { random, hash, sign, ..., clock, connections, engine, signatures, observer });
 //	socket.onopen = () => driver.feed({ type: "opened", opened: { link: 1, direction: "dialled", address, host, loopback: false } });
@@ -16,7 +15,7 @@ import { Driver, type DriverDependencies } from "./driver.ts";
 import type { RestoredCore } from "./events.ts";
 
 export interface CoreOptions extends Omit<NodeOptions, "key"> {
-	/** "alone": as in the base protocol, each node searches by itself and signs nothing. */
+	/** "alone": as in the base protocol, each node searches on its own and signs nothing. */
 	readonly search: "alone" | "shared";
 	readonly searchOptions: SharedSearchOptions;
 }
@@ -24,24 +23,24 @@ export interface CoreOptions extends Omit<NodeOptions, "key"> {
 type CoreDependencies = NodeDependencies & SharedSearchDependencies;
 
 /**
- * Starts a node; driver.stop() ends it. remembered and records: from earlier runs. A node that searches alone needs no storage. In a shared search peers
- * ask for its signed log, so it needs a storage that keeps the log, at least in memory.
+ * Creates a core and its driver, and starts them; driver.stop() stops the node. `restored` and `records` are the state from earlier runs. A node in a shared
+ * search needs dependencies.storage, at least in memory, because peers request the results that it has published.
  */
 export function startNode(
 	options: CoreOptions,
 	dependencies: CoreDependencies & DriverDependencies,
-	remembered: RestoredCore = { node: { primes: [], peers: [] }, search: options.search === "alone" ? null : NO_SEARCH },
+	restored: RestoredCore = { node: { primes: [], peers: [] }, search: options.search === "alone" ? null : EMPTY_SEARCH },
 	records?: PackedRecords,
 ) {
 	const core = createCore(options, dependencies);
 	const driver = new Driver(core, dependencies);
-	driver.feed({ type: "start", restored: remembered });
+	driver.feed({ type: "start", restored: restored });
 	if (records !== undefined) driver.feed({ type: "restored-records", records });
 	driver.feed({ type: "loaded" });
 	return { core, driver };
 }
 
-const NO_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
+const EMPTY_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
 
 export function createCore(options: CoreOptions, dependencies: CoreDependencies): Core {
 	const { search, searchOptions } = options;

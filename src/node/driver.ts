@@ -2,27 +2,28 @@
 //
 //	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
 //
-// What differs between these places is passed in: the clock, and one function for each output. Write-ahead: a record is stored before any message
-// that depends on it is sent.
+// What differs between these environments is passed in: the clock, and one function for each type of output.
+// The driver also enforces write-ahead order. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
+// so peers never learn anything that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
 import type { SearchChange } from "../search/shared/events.ts";
 import type { Core } from "./core.ts";
-import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput, StorageOutput } from "./events.ts";
+import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput } from "./events.ts";
 
 /** The system's clock in a daemon, virtual time in a simulation. */
 export interface Clock {
 	now(): number;
-	/** Calls back once at that time, which replaces the time of an earlier call. */
+	/** Sets the one timer of the core, replacing its previous setting. */
 	setTimer(time: number, onTimer: () => void): void;
-	after(forMs: number, call: () => void): void;
+	after(delayMs: number, callback: () => void): void;
 }
 
-/** One function for each output of a group. events.ts says what it must do, and by which input it answers. */
-export type Handlers<Group extends Output> = { readonly [One in Group as One["type"]]: (output: One) => void };
+/** An object with one function for each output of a group, such as { send(output) {…}, dial(output) {…} }. events.ts lists the groups. */
+export type Handlers<Group extends Output> = { readonly [Member in Group as Member["type"]]: (output: Member) => void };
 
-interface Storage extends Handlers<Extract<StorageOutput, { readonly type: "read-batches" }>> {
-	/** Calls back once: with null when the records would survive (durable: also a power cut), with an error if they could not be written. */
+interface Storage extends Handlers<Extract<Output, { readonly type: "read-batches" }>> {
+	/** Calls back once: with an error, or with null when the records would survive a crash. If isDurable is set, they must also survive a power cut. */
 	write(records: Records, isDurable: boolean, done: Done): void;
 }
 
@@ -34,31 +35,31 @@ export interface Records extends SearchChange {
 export type Done = (error: Error | null) => void;
 
 interface Observer {
-	/** Each output, once it was performed. at: when that began, so that no message is reported as sent after it was received. */
+	/** Called after each output is performed. `at` is a time from before that, so that no message appears to be received before it was sent. */
 	performed(output: Output, at: number): void;
-	/** Records cannot be written, so messages that depend on them wait; or they can again, and this many messages were dropped meanwhile. */
+	/** Logs that storage has started to fail, or that it works again. lost: the number of messages that were dropped meanwhile. */
 	write(name: "keeping-failed" | "keeping-recovered", facts: { readonly reason: string } | { readonly lost: number }): void;
 }
 
 export interface DriverDependencies {
 	readonly clock: Clock;
 	readonly connections: Handlers<ConnectionOutput>;
-	/** Without it nothing is stored, and messages need not wait. */
+	/** Without storage nothing is stored, and messages need not wait. */
 	readonly storage?: Storage;
-	/** A node that neither searches nor signs needs none of these three. */
+	/** These three are optional: an output without a handler is ignored. */
 	readonly signatures?: Handlers<SignatureOutput>;
 	readonly engine?: Handlers<EngineOutput>;
 	readonly proofs?: Handlers<ProofOutput>;
 	readonly observer: Observer;
 }
 
-/** Time between two attempts to write: nobody frees space on a full disk sooner. */
-const RETRY_MS = 5_000;
-/** Messages that may wait for storage: minutes of a busy network's gossip. */
-const WAITING_MESSAGES = 10_000;
+/** A write usually fails because the disk is full, and nobody frees space faster than this. */
+const WRITE_RETRY_INTERVAL_MS = 5_000;
+/** Enough for minutes of gossip in a busy network. */
+const MAX_QUEUE_LENGTH = 10_000;
 
-/** A record on its way to the disk. Later ones may be stored before it. */
-interface Writing {
+/** Marks the place of a write in the queue. Writes may finish in any order. */
+interface PendingWrite {
 	readonly type: "writing";
 	isStored: boolean;
 }
@@ -70,16 +71,17 @@ export class Driver {
 	readonly #core: Pick<Core, "handle" | "timerAt">;
 	readonly #dependencies: DriverDependencies;
 	readonly #handlers: AnyHandlers;
-	/** Records being written, each followed by the messages that may depend on it. */
-	readonly #queue: (Writing | Send)[] = [];
+	/** Writes and the messages that wait for them, in the order in which the core emitted them. */
+	readonly #queue: (PendingWrite | Send)[] = [];
 	#isFailing = false;
-	#lost = 0;
+	#droppedMessages = 0;
 	#isStopped = false;
 	readonly #onTimer = (): void => this.feed({ type: "timer" });
 
 	constructor(core: Pick<Core, "handle" | "timerAt">, dependencies: DriverDependencies) {
 		const { connections, storage, signatures, engine, proofs } = dependencies;
-		[this.#core, this.#dependencies] = [core, dependencies];
+		this.#core = core;
+		this.#dependencies = dependencies;
 		this.#handlers = { ...connections, ...storage, ...signatures, ...engine, ...proofs } as AnyHandlers;
 	}
 
@@ -114,43 +116,44 @@ export class Driver {
 	/** Waits until every earlier record is stored. Messages beyond the limit are dropped, and their number is reported. */
 	#sendAfterRecords(output: Send): void {
 		if (this.#queue.length === 0) this.#send(output, this.#dependencies.clock.now());
-		else if (this.#queue.length < WAITING_MESSAGES) this.#queue.push(output);
-		else this.#lost++;
+		else if (this.#queue.length < MAX_QUEUE_LENGTH) this.#queue.push(output);
+		else this.#droppedMessages++;
 	}
 
 	#store(records: Records, isDurable: boolean): void {
 		const { storage } = this.#dependencies;
 		if (storage === undefined) return;
-		const writing: Writing = { type: "writing", isStored: false };
+		const writing: PendingWrite = { type: "writing", isStored: false };
 		this.#queue.push(writing);
-		this.#write(storage, writing, records, isDurable);
-	}
-
-	/** Repeats a failed write until it succeeds. */
-	#write(storage: Storage, writing: Writing, records: Records, isDurable: boolean): void {
-		storage.write(records, isDurable, (error) => {
+		const { clock, observer } = this.#dependencies;
+		// A failed write is repeated until it succeeds.
+		const onDone: Done = (error) => {
 			if (error === null) {
 				writing.isStored = true;
-				return this.#drain();
+				return this.#flushQueue();
 			}
 			if (!this.#isFailing) {
-				this.#dependencies.observer.write("keeping-failed", { reason: error.message });
+				observer.write("keeping-failed", { reason: error.message });
 				this.feed({ type: "storage", works: false });
 			}
 			this.#isFailing = true;
-			this.#dependencies.clock.after(RETRY_MS, () => this.#write(storage, writing, records, isDurable));
-		});
+			clock.after(WRITE_RETRY_INTERVAL_MS, () => storage.write(records, isDurable, onDone));
+		};
+		storage.write(records, isDurable, onDone);
 	}
 
-	#drain(): void {
-		for (let [first] = this.#queue; first !== undefined && (first.type === "send" || first.isStored); [first] = this.#queue) {
+	/** Sends the messages up to the first unfinished write. Reports that storage has recovered once no write is left. */
+	#flushQueue(): void {
+		while (this.#queue.length > 0) {
+			const first = this.#queue[0]!;
+			if (first.type === "writing" && !first.isStored) return;
 			this.#queue.shift();
 			if (first.type === "send") this.#send(first, this.#dependencies.clock.now());
 		}
-		if (!this.#isFailing || this.#queue.some(({ type }) => type === "writing")) return;
+		if (!this.#isFailing) return;
 		this.#isFailing = false;
-		this.#dependencies.observer.write("keeping-recovered", { lost: this.#lost });
+		this.#dependencies.observer.write("keeping-recovered", { lost: this.#droppedMessages });
 		this.feed({ type: "storage", works: true });
-		this.#lost = 0;
+		this.#droppedMessages = 0;
 	}
 }

@@ -1,10 +1,13 @@
-// Everything that passes between the core and its surroundings: inputs tell it what happened, outputs say what must be done. Most of them belong to one of
-// its two parts, whose interface describes them: src/protocol/events.ts and src/search/shared/events.ts.
+// Everything that passes between the core (core.ts) and the outside world: an Input says what has happened, and an Output says what must be done.
+// The contract, which driver.ts implements: hand over one input at a time, perform its outputs in order, then set the timer for core.timerAt(). An output that
+// takes time, such as a test, is answered by a later input.
 //
-// The contract, which driver.ts implements: hand over one input at a time, perform its outputs in the order given, then set the timer for core.timerAt().
-// Outputs that need time to perform, such as a test, are answered by a later input.
+// The core consists of the protocol and the search, and each defines the fields of its own inputs and outputs. This file lists by name those that leave the
+// core. For example, Only<NodeInput, "closed"> is the member of the union NodeInput whose `type` is "closed".
 import type { NodeInput, NodeOutput, RestoredNode } from "../protocol/events.ts";
 import type { RestoredSearch, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
+
+type Only<Union extends { readonly type: string }, Type extends Union["type"]> = Extract<Union, { readonly type: Type }>;
 
 /** What a node knows from its earlier runs. */
 export interface RestoredCore {
@@ -13,49 +16,41 @@ export interface RestoredCore {
 	readonly search: RestoredSearch | null;
 }
 
-type FromProtocol<Type extends NodeOutput["type"]> = Extract<NodeOutput, { readonly type: Type }>;
-type FromSearch<Type extends SharedOutput["type"]> = Extract<SharedOutput, { readonly type: Type }>;
-
-type FromSurroundings =
-	| "timer"
-	| "opened"
-	| "dial-failed"
-	| "addresses-found"
-	| "received"
-	| "closed"
-	| "verified"
-	| "rumour"
-	| "sleep"
-	| "wake-up"
-	| "reset";
-/** The core passes these from the protocol to the search, or makes them itself. */
-type Internal = "search" | "pause" | "stop-search" | "linked" | "unlinked" | "shared-message" | "claim-test-started" | "claim-tested";
-
 export type Input =
-	/** The first input, exactly once. */
+	// Start and stop. "start" is the first input, exactly once.
 	| { readonly type: "start"; readonly restored: RestoredCore }
-	/** Answers "check". outcome: of the test that was made for it, which then counts as the search's own; null if there was none. */
-	| (Extract<NodeInput, { readonly type: "verdict" }> & { readonly outcome: TestOutcome | null })
-	| Extract<NodeInput, { readonly type: FromSurroundings }>
-	| Exclude<SharedInput, { readonly type: "start" | Internal }>;
+	| Only<SharedInput, "restored-records" | "loaded" | "stop">
+	// The clock, and commands of the user. "rumour" starts a test broadcast.
+	| Only<NodeInput, "timer" | "rumour" | "sleep" | "wake-up" | "reset">
+	// Connections
+	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
+	| Only<SharedInput, "drained">
+	// Storage, proof files and imported lists
+	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "factors-listed">
+	// Signatures
+	| Only<NodeInput, "verified">
+	| Only<SharedInput, "batches-verified" | "leases-verified">
+	// The engine. "verdict" answers "check"; its outcome is the result of the test, which the search can use too, or null if no test was run.
+	| Only<SharedInput, "tested" | "test-failed">
+	| (Only<NodeInput, "verdict"> & { readonly outcome: TestOutcome | null });
 
 export type Output = ConnectionOutput | StorageOutput | SignatureOutput | EngineOutput | ProofOutput | ReportOutput;
 
-export type ConnectionOutput = FromProtocol<"send" | "dial" | "trust" | "credit" | "close-link" | "ban"> | FromSearch<"await-drain">;
+export type ConnectionOutput =
+	| Only<NodeOutput, "send" | "dial" | "trust" | "credit" | "close-link" | "ban">
+	| Only<SharedOutput, "await-drain">;
 
-/**
- * Write-ahead: "record" and "store" must be stored before any later "send" whose message depends on them (KINDS[type].waitsForRecords). Other outputs need
- * not wait. The driver holds those messages back and repeats failed writes, so storage only has to write.
- */
-export type StorageOutput = FromProtocol<"record"> | FromSearch<"store" | "read-batches">;
+/** Write-ahead: "record" and "store" must be finished before any later message that depends on them is sent. The driver holds those messages back. */
+type StorageOutput = Only<NodeOutput, "record"> | Only<SharedOutput, "store" | "read-batches">;
 
-/** Check Ed25519 signatures. */
-export type SignatureOutput = FromProtocol<"verify"> | FromSearch<"verify-batches" | "verify-leases">;
+/** Requests to verify Ed25519 signatures. */
+export type SignatureOutput = Only<NodeOutput, "verify"> | Only<SharedOutput, "verify-batches" | "verify-leases">;
 
-export type EngineOutput = FromProtocol<"check"> | FromSearch<"test" | "cancel">;
+/** Primality tests: "check" for a prime that a peer has announced, "test" for this node's own search. */
+export type EngineOutput = Only<NodeOutput, "check"> | Only<SharedOutput, "test" | "cancel">;
 
-/** Files of proofs, named by their hash. They are transferred in pieces, in order. */
-export type ProofOutput = FromSearch<"read-piece" | "store-piece" | "check-proof" | "drop-proof">;
+/** Proof files, which show that a long test was computed correctly. They are named by their hash, and transferred in pieces. */
+export type ProofOutput = Only<SharedOutput, "read-piece" | "store-piece" | "check-proof" | "drop-proof">;
 
-/** For logs, counters and the page. Nothing has to be done. */
-type ReportOutput = FromProtocol<"message-received" | "dropped" | "fault" | "event"> | FromSearch<"event">;
+/** For logs, counters and the web page. Nothing has to be done. */
+type ReportOutput = Only<NodeOutput, "message-received" | "dropped" | "fault" | "event"> | Only<SharedOutput, "event">;
