@@ -1,4 +1,4 @@
-// Reads, writes and classifies network addresses: PORT (on this machine), HOST:PORT or [IPV6]:PORT.
+// Parses, formats and classifies network addresses: PORT (on this machine), HOST:PORT or [IPV6]:PORT.
 // Every host has exactly one canonical form, so that a ban or a limit cannot be evaded by another spelling. No name is looked up in DNS.
 
 export interface Address {
@@ -22,12 +22,12 @@ export function formatAddress({ host, port }: Address): string {
 	return isIpv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The address of a node in the DHT: "dht:" and its public key in base64url, which is too long for the port of a host named dht. */
+/** The address of a node in the distributed hash table (DHT): "dht:" and its public key in base64url. */
 export function addressOfKey(key: string): string {
 	return `dht:${key}`;
 }
 
-/** The key in an address of the DHT; undefined for any other address. A key has 43 characters. */
+/** The key in an address of the DHT; undefined for any other address. A key has 43 characters, so a host named "dht" with a port does not match. */
 export function keyIn(address: string): string | undefined {
 	return address.startsWith("dht:") && address.length > 40 ? address.slice(4) : undefined;
 }
@@ -52,15 +52,15 @@ export function isLoopback(host: string): boolean {
 	return host === "::1" || /^127\.\d+\.\d+\.\d+$/.test(host) || /^(?:.+\.)?localhost$/.test(host);
 }
 
-/** Metadata services of cloud providers, which give a machine its credentials. Those on link-local addresses are covered by isUnusable(). */
-const METADATA: ReadonlySet<string> = new Set(["fd00:ec2::254", "100.100.100.200", "168.63.129.16", "192.0.0.192"]);
+/** Metadata services of cloud providers, which give a machine its credentials. Those on link-local addresses are covered by isForbidden(). */
+const METADATA_HOSTS: ReadonlySet<string> = new Set(["fd00:ec2::254", "100.100.100.200", "168.63.129.16", "192.0.0.192"]);
 
 /**
- * Whether this node must never connect to the host because a peer named it. This holds for the unspecified address, multicast, broadcast,
+ * Whether the host must never be dialled when a peer has supplied it. This holds for the unspecified address, multicast, broadcast,
  * link-local addresses, cloud metadata services, and IPv6 addresses that embed an IPv4 address (NAT64, 6to4, IPv4-compatible).
  */
-function isUnusable(host: string): boolean {
-	if (METADATA.has(host)) return true;
+function isForbidden(host: string): boolean {
+	if (METADATA_HOSTS.has(host)) return true;
 	const [, first, second] = /^(\d{1,3})\.(\d+)\.\d+\.\d+$/.exec(host) ?? [];
 	if (first !== undefined) return Number(first) === 0 || Number(first) >= 224 || (Number(first) === 169 && Number(second) === 254);
 	if (!isIpv6(host)) return false;
@@ -81,15 +81,16 @@ export function reachOf(host: string): Reach {
 	return isPrivate ? "private" : "public";
 }
 
-/** Whether to accept this host from a peer with that reach. A peer on the internet, for example, cannot make this node connect to private addresses. */
+/** Whether a peer at this distance may direct this node to the host. A peer on the internet, for example, cannot make it connect to private addresses. */
 export function mayName(peer: Reach, host: string): boolean {
-	return !isUnusable(host) && NEAREST_FIRST.indexOf(reachOf(host)) >= NEAREST_FIRST.indexOf(peer);
+	return !isForbidden(host) && NEAREST_FIRST.indexOf(reachOf(host)) >= NEAREST_FIRST.indexOf(peer);
 }
 
-export function nearer(one: Reach, other: Reach): Reach {
-	return NEAREST_FIRST.find((reach) => reach === one || reach === other)!;
+export function nearer(a: Reach, b: Reach): Reach {
+	return NEAREST_FIRST.indexOf(a) < NEAREST_FIRST.indexOf(b) ? a : b;
 }
 
+/** Whether the host is a DNS name rather than an IP address. */
 export function isName(host: string): boolean {
 	return !isIpv6(host) && !/^\d+\.\d+\.\d+\.\d+$/.test(host);
 }
@@ -100,16 +101,18 @@ export function isName(host: string): boolean {
  */
 export function sourceOf(host: string): string {
 	if (!isIpv6(host) || /^f[cd]/.test(host) || isLinkLocal(host)) return host;
-	const [head = "", tail = ""] = host.split("%", 1)[0]!.split("::");
-	const [before, after] = [head, tail].map((groups) => (groups === "" ? [] : groups.split(":"))) as [string[], string[]];
-	const zeros = Array<string>(8 - before.length - after.length).fill("0");
-	return `${[...before, ...zeros, ...after].slice(0, 4).join(":")}::/64`;
+	const [head = [], tail = []] = host
+		.split("%", 1)[0]!
+		.split("::")
+		.map((part) => part.match(/[^:]+/g) ?? []);
+	const zeros = Array<string>(8 - head.length - tail.length).fill("0");
+	return `${[...head, ...zeros, ...tail].slice(0, 4).join(":")}::/64`;
 }
 
 /** Returns the network that probably belongs to one owner: the /24 of an IPv4 address, the /48 of an IPv6 address. */
 export function networkOf(host: string): string {
+	if (!isIpv6(host)) return isName(host) ? host : host.replace(/\d+$/, "0/24");
 	const source = sourceOf(host);
-	if (!isIpv6(host)) return /^\d+\.\d+\.\d+\.\d+$/.test(host) ? host.replace(/\d+$/, "0/24") : host;
 	return source === host ? host : `${source.split(":").slice(0, 3).join(":")}::/48`;
 }
 

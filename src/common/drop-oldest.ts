@@ -1,4 +1,4 @@
-// Bounds the size of a Map or Set. Both keep the order in which their keys were added; delete a key before adding it again if that should renew its age.
+// Bounds the size of a Map or Set by deleting the entries that were added first. For least-recently-used order, delete a key before adding it again.
 
 export function dropOldest(entries: Map<unknown, unknown> | Set<unknown>, limit: number): void {
 	for (const key of entries.keys()) {

@@ -1,8 +1,8 @@
-// Protocol violations and what they cost. Violations on a link cost the host at its other end penalty points (protocol/links/links.ts); false
-// statements cost the key that signed them its trust (search/shared/evidence.ts). Everything else that a peer does wrong, such as sending more than
-// its rate limit or never working on a lease, has no penalty: the message is dropped, or the lease expires.
+// Protocol violations and their penalties. A bad message costs the peer that sent it penalty points (protocol/links/links.ts). A false signed statement costs
+// the key that signed it its trust (search/shared/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work and never doing it, has no
+// penalty: the message is dropped, or the reservation expires.
 
-/** Penalty points of the host at the other end of the link, by violation, with the reason for each. A host with BAN_POINTS is banned. */
+/** The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is closed, and usually the host is banned. */
 export const HOST_PENALTIES = {
 	"line-too-long": 50, // No correct program sends a line without an end.
 	"invalid-utf8": 50, // JSON is always valid UTF-8.
@@ -11,7 +11,7 @@ export const HOST_PENALTIES = {
 	"not-an-object": 20, // The same as not-json.
 	"bad-proof": 20, // The node claims a key but cannot sign with it.
 	"bad-signature": 20, // A peer with a key of its own checks all signatures before it forwards them.
-	"wrong-forwarder": 20, // Each link belongs to one node.
+	"wrong-forwarder": 20, // All messages on a link must come from the same node.
 	"bad-field": 10, // The peer may run another version.
 	"false-claim": 10, // The peer announced the prime as its own, so it should have tested it.
 	"no-newline": 0, // This is a common mistake of beginners, and the link ends anyway.
@@ -22,6 +22,6 @@ export const HOST_PENALTIES = {
 /** False statements that a key signed. The key is never trusted again. The peer that forwarded the statement is not penalised. */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.
-	| "false-residue" // Two other tests with different shifts agree on another residue: two of this node, or one and that of a trusted key.
+	| "false-residue" // Two independent tests agree on a different result: both by this node, or one by this node and one by a trusted key.
 	| "false-proof" // The signed proof of the test is invalid.
-	| "two-histories"; // The key signed two different batches with the same number.
+	| "two-histories"; // The key signed two different batches of results with the same number.

@@ -1,7 +1,7 @@
-// Names that users choose, for themselves or for their nodes.
+// Sanitises the names that users choose for themselves or for their nodes.
 
-/** Removes control characters, because a terminal that shows the name would obey them, and everything after this number of characters. */
-export function printableName(text: string, mostCharacters: number): string {
+/** Replaces control characters with spaces, because a terminal that shows the name would obey them, and truncates it to maxLength code points. */
+export function printableName(text: string, maxLength: number): string {
 	const printable = text.replaceAll(/[\p{Cc}\p{Cf}]+/gu, " ").trim();
-	return Array.from(printable).slice(0, mostCharacters).join("");
+	return Array.from(printable).slice(0, maxLength).join("");
 }

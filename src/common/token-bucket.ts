@@ -1,28 +1,28 @@
 // A rate limit (token bucket): allows short bursts, and a fixed average rate in the long run. Pure: the time is an argument, in milliseconds.
 
 export interface Rate {
-	/** How many are allowed at once after a pause. */
+	/** The size of the bucket: how many events are allowed at once after a pause. */
 	readonly burst: number;
 	readonly eachSecond: number;
 }
 
 export class TokenBucket {
 	readonly #rate: Rate;
-	#left: number;
-	#at: number;
+	#tokens: number;
+	#refilledAt: number;
 
 	constructor(now: number, rate: Rate) {
 		this.#rate = rate;
-		this.#left = rate.burst;
-		this.#at = now;
+		this.#tokens = rate.burst;
+		this.#refilledAt = now;
 	}
 
 	/** Takes a token. Returns false if the limit is reached. */
 	take(now: number): boolean {
-		this.#left = Math.min(this.#rate.burst, this.#left + ((now - this.#at) / 1_000) * this.#rate.eachSecond);
-		this.#at = now;
-		if (this.#left < 1) return false;
-		this.#left--;
+		this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#refilledAt) / 1_000) * this.#rate.eachSecond);
+		this.#refilledAt = now;
+		if (this.#tokens < 1) return false;
+		this.#tokens--;
 		return true;
 	}
 }

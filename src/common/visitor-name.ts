@@ -1,9 +1,9 @@
-// What a visitor with a browser is called: the name in the address of their WebSocket.
+// A visitor is a node in a browser tab. It passes the name that its user chose in the URL of its WebSocket.
 import { printableName } from "./printable-name.ts";
 
-const NAME_CHARACTERS = 24;
+const MAX_NAME_LENGTH = 24;
 
-/** query: such as "name=Ada&id=7". */
+/** Returns the sanitised name in a query string such as "name=Ada&id=7", or undefined if there is none. */
 export function visitorName(query: string): string | undefined {
-	return printableName(new URLSearchParams(query).get("name") ?? "", NAME_CHARACTERS) || undefined;
+	return printableName(new URLSearchParams(query).get("name") ?? "", MAX_NAME_LENGTH) || undefined;
 }

@@ -1,19 +1,20 @@
-// Virtual time: a queue of events, ordered by time and, at the same time, by when they were added. A binary heap.
+// The virtual time of a discrete-event simulation. Callbacks are scheduled for a time and run in that order; callbacks for the same time run in the order in
+// which they were scheduled. The queue is a binary min-heap.
 
-interface Event {
+interface ScheduledEvent {
 	readonly at: number;
-	readonly turn: number;
+	readonly sequence: number;
 	readonly run: () => void;
 }
 
 export class Clock {
 	now = 0;
-	readonly #heap: Event[] = [];
-	#turn = 0;
+	readonly #heap: ScheduledEvent[] = [];
+	#nextSequence = 0;
 
 	at(time: number, run: () => void): void {
 		const heap = this.#heap;
-		const event = { at: Math.max(time, this.now), turn: this.#turn++, run };
+		const event = { at: Math.max(time, this.now), sequence: this.#nextSequence++, run };
 		let index = heap.push(event) - 1;
 		while (index > 0) {
 			const parent = (index - 1) >> 1;
@@ -33,24 +34,22 @@ export class Clock {
 		this.now = time;
 	}
 
-	/** Runs the next event alone. False if there is none. */
+	/** Runs only the next event. Returns false if there is none. */
 	step(): boolean {
 		if (this.#heap.length === 0) return false;
-		const next = this.#take();
+		const next = this.#popEarliest();
 		this.now = next.at;
 		next.run();
 		return true;
 	}
 
-	#take(): Event {
+	#popEarliest(): ScheduledEvent {
 		const heap = this.#heap;
 		const first = heap[0]!;
 		const last = heap.pop()!;
 		if (heap.length === 0) return first;
 		let index = 0;
-		for (;;) {
-			let child = 2 * index + 1;
-			if (child >= heap.length) break;
+		for (let child = 1; child < heap.length; child = 2 * index + 1) {
 			if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child++;
 			if (!isBefore(heap[child]!, last)) break;
 			heap[index] = heap[child]!;
@@ -61,40 +60,40 @@ export class Clock {
 	}
 }
 
-function isBefore(a: Event, b: Event): boolean {
-	return a.at < b.at || (a.at === b.at && a.turn < b.turn);
+function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
+	return a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
 }
 
-/** The timer of a simulated node. Postponing it is cheap: it goes off at the old time and is then set again. */
+/** The timer of a simulated node, which is set again after every input. Postponing it adds no event: the old event still runs, and schedules the new one. */
 export class Timer {
 	readonly #clock: Clock;
-	#wantedAt = Number.POSITIVE_INFINITY;
-	#firesAt = Number.POSITIVE_INFINITY;
-	#fire: () => void = () => {};
-	/** Number of the valid event; those of earlier calls are ignored. */
-	#number = 0;
+	#wantedAt = Infinity;
+	#scheduledAt = Infinity;
+	#callback: () => void = () => {};
+	/** Events cannot be removed from the clock, so an event with an older generation does nothing. */
+	#generation = 0;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
 	}
 
 	/** Replaces the time and the function of an earlier call. */
-	set(time: number, fire: () => void): void {
+	set(time: number, callback: () => void): void {
 		this.#wantedAt = time;
-		this.#fire = fire;
-		if (time >= this.#firesAt) return;
-		const number = ++this.#number;
-		this.#firesAt = time;
+		this.#callback = callback;
+		if (time >= this.#scheduledAt) return;
+		const generation = ++this.#generation;
+		this.#scheduledAt = time;
 		this.#clock.at(time, () => {
-			if (number !== this.#number) return;
-			this.#firesAt = Number.POSITIVE_INFINITY;
-			if (this.#wantedAt > time) this.set(this.#wantedAt, this.#fire);
-			else this.#fire();
+			if (generation !== this.#generation) return;
+			this.#scheduledAt = Infinity;
+			if (this.#wantedAt > time) this.set(this.#wantedAt, this.#callback);
+			else this.#callback();
 		});
 	}
 
 	cancel(): void {
-		this.#number++;
-		this.#firesAt = Number.POSITIVE_INFINITY;
+		this.#generation++;
+		this.#scheduledAt = Infinity;
 	}
 }

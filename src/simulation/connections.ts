@@ -1,5 +1,5 @@
-// Simulated TCP connections in virtual time: messages arrive in order, and are lost only if the connection is. Like real ones they can be slow, silently
-// lose one direction or both, and be refused. The tests' simulator adds further failures.
+// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge. Messages arrive in order after a random delay, and are lost only
+// if the connection is. A dial can be refused or time out, and either direction between two hosts can be cut. The tests' simulator adds further failures.
 import type { Chance } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";
@@ -19,6 +19,7 @@ export interface Host {
 	closed(link: number, reason: string): void;
 }
 
+/** One end of a connection, like a socket. Each end has its own link number. */
 export class End {
 	readonly host: Host;
 	readonly incarnation: number;
@@ -27,9 +28,9 @@ export class End {
 	readonly delayMs: number;
 	other!: End;
 	open = false;
-	/** Messages on their way to this end, in order. */
+	/** What is on its way to this end, in order. "end" means that the other end has closed the connection. */
 	readonly incoming: { at: number; readonly received: Received | "end" }[] = [];
-	isPumping = false;
+	isDeliveryScheduled = false;
 
 	constructor(host: Host, link: number, isDialler: boolean, delayMs: number) {
 		this.host = host;
@@ -53,7 +54,7 @@ export class Connections {
 	/** By link number. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
-	/** Directions in which messages are silently lost: "from>to", by port. */
+	/** The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are retransmitted until the direction works again. */
 	readonly silent = new Set<string>();
 	mostDelayMs = 20;
 	/** Whether nodes see accepted connections as local. */
@@ -79,44 +80,52 @@ export class Connections {
 		const [host = "", port] = address.split(":");
 		const to = this.hostAt(Number(port));
 		const delayMs = this.chance.between(0.1, this.mostDelayMs);
-		const answer = (afterMs: number, happen: () => void): void =>
+		const notifyDialler = (afterMs: number, callback: () => void): void =>
 			this.clock.in(afterMs, () => {
-				if (from.isUp && from.incarnation === incarnation) happen();
+				if (from.isUp && from.incarnation === incarnation) callback();
 			});
-		if (to !== undefined && this.#isSilent(from, to))
-			return answer(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
-		if (to === undefined || !to.isUp || to.openLinks >= LINK_LIMIT) return answer(2 * delayMs, () => from.dialFailed(address, "refused"));
-		const [near, far] = [this.#end(from, true, delayMs), this.#end(to, false, delayMs)];
-		[near.other, far.other] = [far, near];
+		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from)))
+			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
+		if (to === undefined || !to.isUp || to.openLinks >= LINK_LIMIT)
+			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
+		const diallerEnd = this.#createEnd(from, true, delayMs);
+		const listenerEnd = this.#createEnd(to, false, delayMs);
+		diallerEnd.other = listenerEnd;
+		listenerEnd.other = diallerEnd;
 		const { loopback } = this;
-		const caller = loopback ? "127.0.0.1" : `node${from.port}`;
+		const diallerHost = loopback ? "127.0.0.1" : `node${from.port}`;
 		this.clock.in(delayMs, () => {
-			if (!far.isAlive) return;
-			far.open = true;
-			to.opened({ link: far.link, direction: "accepted", address: `${caller}:${40_000 + far.link}`, host: caller, loopback });
+			if (!listenerEnd.isAlive) return;
+			listenerEnd.open = true;
+			to.opened({
+				link: listenerEnd.link,
+				direction: "accepted",
+				address: `${diallerHost}:${40_000 + listenerEnd.link}`,
+				host: diallerHost,
+				loopback,
+			});
 		});
-		answer(2 * delayMs, () => {
-			if (!far.open) {
-				this.shut(near);
+		notifyDialler(2 * delayMs, () => {
+			if (!listenerEnd.open) {
+				this.shut(diallerEnd);
 				return from.dialFailed(address, "reset");
 			}
-			near.open = true;
-			from.opened({ link: near.link, direction: "dialled", address, host, loopback });
+			diallerEnd.open = true;
+			from.opened({ link: diallerEnd.link, direction: "dialled", address, host, loopback });
 		});
 	}
 
 	send(link: number, received: Received): void {
 		const end = this.ends.get(link);
-		if (end?.open !== true) return;
-		this.#carry(end.other, received);
+		if (end?.open === true) this.#transmit(end.other, received);
 	}
 
-	/** Sends what was queued before. The other end is closed then, and this one a little later. */
+	/** Closes this end, and reports that to its host after a moment. The other end closes once it has received everything that was sent before. */
 	hangUp(link: number, reason: string): void {
 		const end = this.ends.get(link);
 		if (end?.open !== true) return;
 		this.shut(end);
-		this.#carry(end.other, "end");
+		this.#transmit(end.other, "end");
 		this.#reportClosed(end, this.chance.between(0, 5), reason);
 	}
 
@@ -126,32 +135,32 @@ export class Connections {
 		});
 	}
 
-	#end(host: Host, isDialler: boolean, delayMs: number): End {
+	#createEnd(host: Host, isDialler: boolean, delayMs: number): End {
 		const end = new End(host, this.#nextLink++, isDialler, delayMs);
 		this.ends.set(end.link, end);
 		return end;
 	}
 
-	#carry(to: End, received: Received | "end"): void {
+	#transmit(to: End, received: Received | "end"): void {
 		const at = this.clock.now + to.delayMs * this.chance.between(0.5, 1.5);
 		to.incoming.push({ at: Math.max(at, to.incoming.at(-1)?.at ?? 0), received });
-		this.#pump(to);
+		this.#scheduleDelivery(to);
 	}
 
-	#pump(to: End): void {
+	#scheduleDelivery(to: End): void {
 		const [first] = to.incoming;
-		if (to.isPumping || first === undefined) return;
-		to.isPumping = true;
+		if (to.isDeliveryScheduled || first === undefined) return;
+		to.isDeliveryScheduled = true;
 		this.clock.at(first.at, () => this.#deliver(to));
 	}
 
 	#deliver(to: End): void {
 		const from = to.other;
-		to.isPumping = false;
+		to.isDeliveryScheduled = false;
 		if (to.incoming.length === 0) return;
-		if (this.#isLost(from.host, to.host)) {
+		if (this.#isCut(from.host, to.host)) {
 			to.incoming[0]!.at = this.clock.now + RETRANSMIT_MS;
-			return this.#pump(to);
+			return this.#scheduleDelivery(to);
 		}
 		const { received } = to.incoming.shift()!;
 		if (to.open && to.isAlive) {
@@ -160,22 +169,18 @@ export class Connections {
 				to.host.closed(to.link, "ended by peer");
 			} else to.host.received(to.link, received);
 		} else if (from.open && to.host.isUp) {
-			// The host answers but does not know the connection, so it resets it.
+			// The host is up but no longer knows the connection, so it resets it.
 			this.shut(from);
 			this.#reportClosed(from, to.delayMs, "reset");
 		}
-		this.#pump(to);
+		this.#scheduleDelivery(to);
 	}
 
-	#isSilent(a: Host, b: Host): boolean {
-		return this.#isLost(a, b) || this.#isLost(b, a);
-	}
-
-	#isLost(from: Host, to: Host): boolean {
+	#isCut(from: Host, to: Host): boolean {
 		return this.silent.size > 0 && this.silent.has(`${from.port}>${to.port}`);
 	}
 
-	/** Forgets a connection with no open end. Messages on their way still arrive. */
+	/** Marks an end as closed, and forgets the connection if the other end is closed too. */
 	protected shut(end: End): void {
 		end.open = false;
 		if (end.other.open) return;

@@ -1,5 +1,5 @@
-// A network of real nodes in virtual time, for the page without a server and for the judge. The nodes pass messages on and search for nothing. They test
-// a claim by looking it up in the list of known Mersenne primes.
+// A network of real nodes in virtual time, for the web page when it runs without a server, and for the judge that tests users' own nodes. The nodes gossip but
+// do not search. They verify an announced prime by looking it up in the list of known Mersenne primes.
 // Guarantee: the same seed and the same inputs give the same network on every machine.
 import { Core } from "../node/core.ts";
 import { Driver } from "../node/driver.ts";
@@ -16,24 +16,25 @@ import { Clock, Timer } from "./clock.ts";
 import { type Host, Connections } from "./connections.ts";
 import { Chance } from "./random.ts";
 
-/** So high that the nodes forward each message as far as its originator allows. */
+/** A node caps the ttl of forwarded messages at that of its own PRIMEs. This value is high enough that the cap has no effect. */
 const SIMULATED_TTL = 63;
 
 interface SimulationOptions {
-	/** For each node, numbered from 0, the earlier nodes that it is configured with. It looks for that many peers. */
+	/** For each node, numbered from 0, the numbers of its configured peers. It keeps as many outbound links as it has configured peers. */
 	readonly peers: readonly (readonly number[])[];
 	/** The id of node 0, which is its port; the others follow. */
 	readonly firstPort: number;
-	/** A message takes half of this on average. */
+	/** Each connection gets a random latency up to this. */
 	readonly mostDelayMs: number;
 	readonly seed: number;
-	readonly onPassed: (passed: Passed) => void;
-	/** Answers at each node in place of the base protocol's own routine. */
+	/** Called for every message that a node sends or receives. */
+	readonly onPassed: (event: ObservedMessage) => void;
+	/** A user's function that handles the messages at every node, in place of the built-in one. */
 	readonly respond?: Respond | undefined;
 }
 
 /** A message that a node sent or received. peer: the node at the other end. */
-interface Passed {
+interface ObservedMessage {
 	readonly node: number;
 	readonly peer: number;
 	readonly message: AnyMessage;
@@ -51,15 +52,15 @@ export class Simulation {
 		this.chance = new Chance(seed);
 		this.connections = new Connections(this.clock, this.chance, true);
 		this.connections.mostDelayMs = mostDelayMs;
-		const dependencies = { clock: this.clock, chance: this.chance, connections: this.connections, onPassed, respond };
-		this.nodes = peers.map((known, index) => {
-			const addresses = known.map((peer) => `127.0.0.1:${firstPort + peer}`);
-			const options = { id: firstPort + index, peers: addresses, links: known.length, primeTtl: SIMULATED_TTL, firstMessageId: 1 };
-			return new SimulatedNode(options, dependencies);
+		this.nodes = peers.map((configured, index) => {
+			const addresses = configured.map((peer) => `127.0.0.1:${firstPort + peer}`);
+			const options = { id: firstPort + index, peers: addresses, links: configured.length, primeTtl: SIMULATED_TTL, firstMessageId: 1 };
+			return new SimulatedNode(options, { clock: this.clock, chance: this.chance, connections: this.connections, onPassed, respond });
 		});
 		for (const node of this.nodes) node.start();
 	}
 
+	/** Advances the virtual time. */
 	pass(ms: number): void {
 		this.clock.runUntil(this.clock.now + ms);
 	}
@@ -81,7 +82,8 @@ export class SimulatedNode implements Host {
 		{ clock, chance, connections, onPassed, respond }: SimulatedNodeDependencies,
 	) {
 		const port = options.id;
-		[this.port, this.#connections] = [port, connections];
+		this.port = port;
+		this.#connections = connections;
 		connections.attach(this);
 		// secondsPerCheck is above 0, so that the node emits "check" for each claim, which is answered from the list below.
 		this.#node = new Node(

@@ -1,4 +1,4 @@
-// Seeded random numbers: the same seed gives the same sequence on every machine.
+// A seeded random number generator for simulations: the same seed gives the same sequence on every machine.
 
 export class Chance {
 	#state: number;
@@ -16,12 +16,13 @@ export class Chance {
 		return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
 	};
 
-	between(least: number, most: number): number {
-		return least + this.next() * (most - least);
+	between(min: number, max: number): number {
+		return min + this.next() * (max - min);
 	}
 
-	whole(least: number, most: number): number {
-		return Math.floor(this.between(least, most + 1));
+	/** An integer from min to max, both included. */
+	whole(min: number, max: number): number {
+		return Math.floor(this.between(min, max + 1));
 	}
 
 	happens(probability: number): boolean {
