@@ -1,12 +1,12 @@
-// The messages between a page and its engine, which runs in a web worker of the browser.
+// The messages between a page and the web worker that runs its primality tests (browser/worker.ts).
 
 export type ToEngine =
-	/** The WebAssembly code of the kernel wasm-128. This is the first message. */
+	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }
-	/** Starts a test. resume: the state that an unfinished test reported last, or null. */
+	/** Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported, or null. */
 	| { readonly type: "test"; readonly exponent: number; readonly resume: unknown }
 	| { readonly type: "cancel"; readonly exponent: number }
-	/** Pauses all tests, or continues them. */
+	/** Pauses all tests, or resumes them. */
 	| { readonly type: "rest"; readonly isResting: boolean };
 
 export type FromEngine =

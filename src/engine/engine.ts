@@ -1,11 +1,18 @@
-// The engine's interface for the rest of the program: it tests and factors numbers 2^p - 1, outside the caller's thread. The pool of compute processes
-// (create-engine.ts) implements it, and so does an in-memory engine for tests.
+// The engine's interface for the rest of the program. The engine tests whether 2^p - 1 is prime, searches for its factors and verifies proofs,
+// without blocking the caller. create-engine.ts implements it with a pool of child processes.
+//
+// Terms: p is the "exponent". A test is about p squarings ("iterations") modulo 2^p - 1, and the value after each one is a "residue". Squaring uses a
+// fast Fourier "transform" of the number, split into "words"; the code that does it is a "kernel". A "save" is a checkpoint file. Factors are
+// searched for by trial factoring ("TF") and by Pollard's "P-1" method. GIMPS is the Great Internet Mersenne Prime Search.
 
 import type { KernelChoice } from "./limits.ts";
 
-/** Work rejects with EngineError if this machine cannot do it, and with the signal's reason when aborted and saved. The same request resumes it. */
+/**
+ * A request rejects with EngineError if this machine cannot do it. An aborted request saves its state and rejects with the signal's reason; repeating
+ * the request resumes from the save.
+ */
 export interface Engine {
-	/** Number of requests that are worked on at the same time. Further requests wait in their order. With 0, no work ever runs. */
+	/** The number of requests that run at the same time. The others wait in a queue. With 0, no work ever runs. */
 	readonly parallel: number;
 	/** Tests one prime exponent, which must be at least 3. A number is reported as prime only after a second, different run has confirmed it. */
 	test(exponent: number, options?: TestOptions): Promise<TestResult>;
@@ -13,13 +20,13 @@ export interface Engine {
 	factor(exponent: number, search: FactorSearch, options?: WorkOptions<FactorProgress>): Promise<FactorResult>;
 	/** Verifies a proof file of any program. Rejects with EngineError if the file is not a proof. */
 	verifyProof(file: string, options?: WorkOptions): Promise<ProofVerdict>;
-	/** Does certificate work. Rejects with EngineError if the start value is not valid. */
+	/** Does the squarings with which GIMPS's server certifies someone else's proof. Rejects with EngineError if the start value is invalid. */
 	certify(request: CertificateRequest, options?: WorkOptions): Promise<Certificate>;
-	/** Removes the saves of this exponent's finished tests. Their results must be stored elsewhere: a later request starts a new test. */
+	/** Removes the saves of this exponent's finished tests. Store their results first, because a later request starts from scratch. */
 	forget(exponent: number): Promise<void>;
-	/** The kinds of whole tests of this exponent that have a save from which they can be resumed. */
+	/** The kinds of test that have been started for this exponent and can be resumed from a save. */
 	begun(exponent: number): readonly TestKind[];
-	/** Removes the saves of exponents whose results are known from elsewhere. Saves with more work in them are kept longer, up to a month. */
+	/** Removes the saves of exponents whose results are known from elsewhere, after a grace period that grows with the work in them (at most a month). */
 	tidy(isSuperseded: (exponent: number) => boolean): Promise<void>;
 	/** Estimated seconds that test() would take on this machine, based on the measurements so far. */
 	estimateSeconds(exponent: number): number;
@@ -32,16 +39,16 @@ export interface Engine {
 
 export interface WorkOptions<Progress = TestProgress> {
 	readonly signal?: AbortSignal | undefined;
-	/** Called during all stages that square numbers, and during trial factoring if that was the whole request. */
+	/** Called regularly while squaring, and during trial factoring if that was requested with factor(). */
 	readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
 export interface EngineOptions {
-	/** The largest number of compute processes. With 0, no work ever runs. */
+	/** The maximum number of compute processes. With 0, no work ever runs. */
 	readonly workers: number;
 	/** Threads that work on one test together. */
 	readonly threads: number;
-	/** Folder for unfinished tests and measured plans. Without it, nothing is saved. */
+	/** Folder for saves and speed measurements. Without it, nothing is stored. */
 	readonly dataDir?: string;
 	/** Seconds between two saves of a test. Default: 300. */
 	readonly saveEverySeconds?: number;
@@ -49,11 +56,11 @@ export interface EngineOptions {
 	readonly memoryMib?: number;
 	/** Priority of the compute processes, from 0 (normal) to 19 (lowest). Default: 19. */
 	readonly nice?: number;
-	/** Percentage of the time in which each compute process works. Default: 100. */
+	/** Percentage of the time that each compute process may use the processor. Default: 100. */
 	readonly throttle?: number;
 	/** A compute process without work ends after this many seconds. Default: 15, because a node pauses for 10 s between two searches. */
 	readonly idleSeconds?: number;
-	/** The kernel that squares. Default: auto. */
+	/** Default: auto. */
 	readonly kernel?: KernelChoice;
 	/** Called when a compute process is ready, with the kernels that it can use. */
 	readonly onReady?: (kernels: KernelReport) => void;
@@ -80,9 +87,9 @@ export interface TestProgress {
 	readonly iteration: number;
 	readonly iterations: number;
 	readonly msPerIteration: number;
-	/** The largest rounding error so far: the distance of a result from the nearest integer, 0 to 0.5. It is 0 for exact arithmetic. */
+	/** See History. */
 	readonly roundOff: number;
-	/** Words of the transform, or 0 if the arithmetic uses none. */
+	/** The number of words in the transform, or 0 if BigInt is used instead. */
 	readonly transformLength: number;
 	readonly errors: number;
 	/** The iteration at which this process resumed the test from a save, or 0 if it started the test. */
@@ -91,7 +98,7 @@ export interface TestProgress {
 	readonly isConfirmation?: true;
 }
 
-/** Progress of one exponent over all stages: the search for factors, the test, and the run that confirms a prime. */
+/** Progress of one exponent over all stages: factoring, the test, and the second run that confirms a prime. */
 export interface OverallProgress {
 	readonly exponent: number;
 	readonly stage: Stage;
@@ -101,7 +108,6 @@ export interface OverallProgress {
 	readonly secondsToGo: number;
 }
 
-/** TF: trial factoring. confirmation: the second run, which confirms a prime. */
 export type Stage = "TF" | "P-1" | "P-1 stage 2" | TestKind | "confirmation";
 
 export interface TestRequest {
@@ -113,18 +119,18 @@ export interface TestRequest {
 	readonly triedElsewhere?: TriedElsewhere | undefined;
 	/** Stop after this many squarings, from 4 (LL) or 3 (PRP), and return that residue; `prime` is then always false. Default: the whole test. */
 	readonly iterations?: number;
-	/** Default: true. With false, a prime is reported after the first run and marked as unconfirmed. The same request again makes the second run. */
+	/** Default: true. With false, a prime is reported after the first run, marked as unconfirmed. Repeat the request with true for the second run. */
 	readonly confirm?: boolean;
-	/** Also make a proof that the test was done correctly. This needs a whole PRP test and a data folder. */
+	/** Also write a proof that the test was computed correctly. This requires a full PRP test and a data folder. */
 	readonly proof?: ProofOptions;
 }
 
 export interface TestOptions extends TestRequest, WorkOptions {
-	/** Called during all stages. For small exponents it is called only while they are tested side by side. */
+	/** Called during all stages. For exponents below 100,000 it is called only while several are tested side by side in one process. */
 	readonly onOverall?: ((progress: OverallProgress) => void) | undefined;
 }
 
-/** Factoring done elsewhere: the search covered all factors below 2^bits, and P-1 ran with these bounds. 0 means not done. */
+/** Factoring done elsewhere: trial factoring covered all factors below 2^bits, and P-1 ran with the bounds b1 and b2. 0 means not done. */
 export interface TriedElsewhere {
 	readonly bits: number;
 	readonly b1: number;
@@ -150,9 +156,9 @@ export interface History {
 	readonly seconds: number;
 	/** Errors that were detected and repaired. */
 	readonly errors: number;
-	/** How many of the errors were found by the Gerbicz error check or the Jacobi symbol; the others were rounding errors. Default: 0. */
+	/** How many of the errors were found by a mathematical check (Gerbicz or Jacobi); the others were rounding errors. Default: 0. */
 	readonly failedChecks?: number;
-	/** The largest rounding error: the distance of a result from the nearest integer, 0 to 0.5. */
+	/** The largest rounding error of the floating-point transform: the distance of a result from the nearest integer, 0 to 0.5. */
 	readonly roundOff: number;
 }
 
@@ -160,24 +166,23 @@ export interface ResidueResult extends History {
 	readonly exponent: number;
 	readonly prime: boolean;
 	readonly kind: TestKind;
-	/** Low 64 bits of the final residue as 16 upper-case hex digits. For LL that is s(p-2), for PRP a residue of type 1. */
+	/** Low 64 bits of the final residue as 16 upper-case hex digits. For LL it is 0 if the number is prime. For PRP it is 3^(2^p - 2), which is then 1. */
 	readonly res64: string;
 	/** PRP only: low 2048 bits of the final residue as 512 upper-case hex digits. */
 	readonly res2048?: string;
 	readonly iterations: number;
-	/** Number of bits by which the start value was shifted left. */
+	/** The start value was rotated left by this random number of bits, so that a repeated test computes with different numbers. */
 	readonly shift: number;
 	readonly transformLength: number;
 	/** Set if the second run, which confirms a prime, has not been made yet. */
 	readonly isUnconfirmed?: true;
-	/** The requested proof, which may have a lower power. It is missing if none could be made; the log has the reason. */
+	/** The requested proof, possibly with a lower power. If none could be made, it is missing and the log says why. */
 	readonly proof?: ProofSummary;
 }
 
-export type FactorSearch = TrialSearch | PMinusOneSearch;
-export type PMinusOneSearch = PMinusOneBounds | AutomaticPMinusOne;
+export type FactorSearch = TrialSearch | PMinusOneBounds | AutomaticPMinusOne;
 
-/** Trial factoring: tries the candidates 2kp + 1. */
+/** Trial factoring. Every factor of 2^p - 1 has the form 2kp + 1, so it tries one k after another. */
 export interface TrialSearch {
 	readonly method: "TF";
 	/** Candidates below 2^from were already tried elsewhere and are skipped. A whole number. Default: none. */
@@ -190,11 +195,11 @@ export interface TrialSearch {
 interface PMinusOneBounds {
 	readonly method: "P-1";
 	readonly b1: number;
-	/** Without b2, or with b2 <= b1, there is no second stage. "auto": it takes about as long as the first, if the memory suffices. */
+	/** Without b2, or with b2 <= b1, there is no second stage. "auto" picks a b2 for which both stages take about equally long, if memory allows. */
 	readonly b2?: number | "auto";
 }
 
-/** P-1 with the bounds that are expected to save the most time, if any do. */
+/** P-1 with the bounds that are expected to save the most time. It is skipped if no bounds would save time. */
 interface AutomaticPMinusOne {
 	readonly method: "P-1";
 	readonly b1: "auto";
@@ -215,38 +220,35 @@ interface TrialProgress {
 
 export type FactorProgress = TrialProgress | TestProgress;
 
-export type FactorResult = TrialResult | PMinusOneResult;
+export type FactorResult = (TrialResult | PMinusOneResult) & {
+	readonly exponent: number;
+	/** A proper factor in decimal, or null if the search found none. */
+	readonly factor: string | null;
+	readonly seconds: number;
+};
 
 interface TrialResult {
 	readonly method: "TF";
-	readonly exponent: number;
 	/** The search covered factors from 2^from to 2^bits. Both may be fractions. They are equal if no further factoring was worthwhile. */
 	readonly from: number;
 	readonly bits: number;
-	/** A proper factor in decimal, or null if there is none in this range. */
-	readonly factor: string | null;
-	readonly seconds: number;
 }
 
 interface PMinusOneResult {
 	readonly method: "P-1";
-	readonly exponent: number;
 	/** 0 if no bounds were worthwhile, and nothing was done. */
 	readonly b1: number;
 	/** If this is not above b1, there was no second stage. */
 	readonly b2: number;
-	/** Words of the first stage's transform, or 0 if there was no first stage. */
+	/** The transform length of the first stage, or 0 if there was none. */
 	readonly transformLength: number;
-	/** A proper factor in decimal, or null if these bounds find none. */
-	readonly factor: string | null;
-	readonly seconds: number;
 }
 
-/** Options for the proof of a PRP test. Until the test ends, 2^power residues are kept in the data folder. */
+/** Options for the proof of a PRP test. A higher power makes verification faster, but the test must store 2^power residues in the data folder. */
 export interface ProofOptions {
 	readonly power: number;
 	readonly file: string;
-	/** If the disk is full at the end of the test, wait until there is room for the proof. Default: return the result without a proof. */
+	/** If the disk is full at the end of the test, wait until there is space for the proof. Default: return the result without a proof. */
 	readonly waitsForRoom?: boolean;
 }
 
@@ -275,14 +277,14 @@ export interface ProofVerdict {
 	readonly prime: boolean;
 	/** Low 64 bits of the residue as 16 upper-case hex digits. */
 	readonly res64: string;
-	/** GIMPS's types of final residues: 1 is base^(N - 1), 3 is base^(N + 1), 5 is base^(N - 1) in a test of N divided by its known factors. */
+	/** GIMPS's code for what the residue of the number N is. 1: base^(N - 1). 3: base^(N + 1). 5: like 1, but N has known factors. */
 	readonly residueType: 1 | 3 | 5;
-	/** The cost of the verification. */
+	/** The cost of the verification, in squarings and in time. */
 	readonly squarings: number;
 	readonly seconds: number;
 }
 
-/** Certificate work for GIMPS: square a start value this many times modulo 2^exponent - 1. */
+/** A request to square a start value from GIMPS's server `squarings` times modulo 2^exponent - 1. */
 export interface CertificateRequest {
 	readonly exponent: number;
 	readonly squarings: number;
@@ -299,10 +301,9 @@ export interface Certificate extends History {
 	readonly transformLength: number;
 }
 
-/** The measurements of bench() (measure.ts) for one exponent. */
+/** The measurements of bench() (measure.ts) for one exponent. `length` is the transform length. */
 export interface BenchRow {
 	readonly exponent: number;
-	/** Words of the transform. */
 	readonly length: number;
 	readonly kernel: string;
 	readonly threads: number;
@@ -312,20 +313,15 @@ export interface BenchRow {
 	readonly factoringSeconds: number;
 }
 
-/** The result of torture() (measure.ts) for one transform length with one kernel. */
-export interface TortureRow {
+/** The result of torture() (measure.ts) for one transform length with one kernel. A reliable machine has no errors. */
+export interface TortureRow extends Pick<History, "roundOff" | "errors"> {
 	readonly kernel: string;
-	/** Words of the transform. */
 	readonly length: number;
 	readonly exponent: number;
 	readonly squarings: number;
-	/** The largest rounding error: the distance of a result from the nearest integer, 0 to 0.5. */
-	readonly roundOff: number;
-	/** Errors that were detected and repaired. A reliable machine has none. */
-	readonly errors: number;
 }
 
-/** Used in messages when there were more errors than chance explains. */
+/** Appended to error messages when there were too many errors to be chance. */
 export const UNRELIABLE = "this machine does not compute reliably: check its overclocking, its cooling and its memory";
 
 export class EngineError extends Error {

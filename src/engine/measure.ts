@@ -1,5 +1,6 @@
-// Measures the machine in child processes that run with V8's flags. bench() times squarings and trial factoring. torture() looks for hardware
-// errors with PRP tests of all transform lengths and kernels. Both reject if a child process dies, and the children end with their parent.
+// Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture() looks for hardware errors by
+// running self-checking squarings with all transform lengths and kernels. The work runs in child processes (process/measure-main.ts), because it
+// needs V8 flags. Both functions reject if a child dies.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -18,13 +19,13 @@ export async function bench(
 	onRow: (row: BenchRow) => void,
 	onKernels: (report: KernelReport) => void = () => {},
 ): Promise<void> {
-	let refused: readonly string[] = [];
+	let reasons: readonly string[] = [];
 	await runProcess(order, "the measuring process", (message: BenchRow | KernelReport) => {
 		if (!("kernels" in message)) onRow(message);
 		else if (message.kernels.length > 0) onKernels(message);
-		else refused = message.refused;
+		else reasons = message.refused;
 	});
-	if (refused.length > 0) throw new Error(refused.join("; "));
+	if (reasons.length > 0) throw new Error(reasons.join("; "));
 }
 
 /** Calls onRow after each transform length. Aborting discards the runs in progress. */
@@ -32,17 +33,17 @@ export async function torture(
 	{ signal, ...common }: Omit<TortureOrder, "worker"> & { readonly signal: AbortSignal },
 	onRow: (row: TortureRow) => void,
 ): Promise<void> {
-	const ends = Array.from({ length: common.workers }, (_, worker) =>
+	const runs = Array.from({ length: common.workers }, (_, worker) =>
 		runProcess({ ...common, worker }, "a process of the self-test", onRow, signal),
 	);
-	const failed = (await Promise.allSettled(ends)).find((end) => end.status === "rejected");
+	const failed = (await Promise.allSettled(runs)).find((run) => run.status === "rejected");
 	if (failed !== undefined) throw failed.reason;
 }
 
-/** Sends an order to a new process, and calls onAnswer with each answer until the process ends. what: its name for error messages. */
+/** Sends an order to a new process, and calls onAnswer with each answer until the process exits. `description` names it in error messages. */
 async function runProcess(
 	order: BenchOrder | TortureOrder,
-	what: string,
+	description: string,
 	onAnswer: (answer: never) => void,
 	signal?: AbortSignal,
 ): Promise<void> {
@@ -52,11 +53,12 @@ async function runProcess(
 	const stop = (): void => void child.kill("SIGKILL");
 	signal?.addEventListener("abort", stop);
 	child.on("message", (answer: unknown) => {
+		// The child sends null after its last answer.
 		if (answer === null) child.disconnect();
 		else onAnswer(answer as never);
 	});
-	// If the child has already ended, the exit event reports it.
+	// Send errors are ignored: they mean that the child has exited, which is handled below.
 	child.send(order, () => {});
 	const [code, killedBy] = await once(child, "exit").finally(() => signal?.removeEventListener("abort", stop));
-	if (code !== 0 && signal?.aborted !== true) throw new Error(`${what} ended with ${killedBy ?? `exit code ${code}`}`);
+	if (code !== 0 && signal?.aborted !== true) throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
 }

@@ -1,4 +1,4 @@
-// An Engine in memory for the tests of other folders: no process, no clock. What it is asked ends when the test's author says so, or at once.
+// An in-memory Engine for the tests of other folders, without processes or a clock. A request ends at once, or when the test resolves it.
 import { readFileSync } from "node:fs";
 import {
 	type Certificate,

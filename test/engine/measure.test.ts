@@ -1,9 +1,9 @@
-// The measuring process starts, sends its rows in order and ends; one that cannot start is an error.
+// The process of bench() starts, sends its rows in order and exits. A failure to start is reported as an error.
 import { expect, test, vi } from "vitest";
 import { bench } from "../../src/engine/measure.ts";
 import type { BenchRow } from "../../src/engine/engine.ts";
 
-test("a row for each exponent", async () => {
+test("bench() reports a row for each exponent", async () => {
 	const rows: BenchRow[] = [];
 	await bench({ exponents: [2281, 9689], threads: 1, kernel: "auto" }, (row) => rows.push(row));
 	expect(rows.map(({ exponent, length, threads }) => ({ exponent, length, threads }))).toEqual([

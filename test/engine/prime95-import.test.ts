@@ -9,7 +9,7 @@ import { logUnsupportedWork, importUnfinishedTest } from "../../src/engine/prime
 import { fileOf, P, productUpTo, prp, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";
 import { powerResidue } from "./reference.ts";
 
-describe("what Prime95 left half done in a folder", () => {
+describe("unfinished work of Prime95 in a folder", () => {
 	let folder = "";
 	let said: string[] = [];
 	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), say: (line: string) => void said.push(line) });
@@ -21,7 +21,7 @@ describe("what Prime95 left half done in a folder", () => {
 	});
 	afterEach(() => rmSync(folder, { recursive: true }));
 
-	it("goes on from the furthest save that can be believed, with its proof's residues, and stays there", async () => {
+	it("is imported from the most advanced valid save, with its proof's residues, and its files stay in place", async () => {
 		const within = prp(23, 134, 134, [x(134), x(START), productUpTo(4)]);
 		put("p0001279", within.subarray(0, 900));
 		put("p0001279.bu", prp(22, START, START, [x(START), x(START)]));
@@ -43,15 +43,15 @@ describe("what Prime95 left half done in a folder", () => {
 		expect(readdirSync(folder)).toEqual([...before, "gimps-data"].toSorted());
 	});
 
-	it("is not taken for a second run when its first has ended, nor for a test of the other kind", async () => {
+	it("is not imported if its run already has a result, or for a test of the other kind", async () => {
 		put("p0001279", prp(22, START, START, [x(START), x(START)]));
 		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasEnded: (shift) => shift === shiftAt(P) });
 		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasEnded: () => false });
-		expect(saved().isThere).toBe(false);
+		expect(saved().exists).toBe(false);
 		expect(said).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
 	});
 
-	it("is named where it cannot go on", () => {
+	it("is logged if it cannot be imported", () => {
 		for (const name of ["m0001279", "m0001279.bu", "e0001279", "notes"])
 			put(name, fileOf({ magic: 1, version: 7, fields: [0], values: [] }));
 		logUnsupportedWork(options());

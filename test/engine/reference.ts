@@ -1,4 +1,4 @@
-// What the engine's tests compare with: known Mersenne exponents, and residues computed in the plainest way.
+// Reference values for the engine's tests: known Mersenne exponents, and residues computed with the simplest possible code.
 import { bigIntToBytes } from "../../src/engine/integers/residue-bytes.ts";
 
 /** All below 1,000,000, with the 32 up to 756,839 that verify proves. */

@@ -1,4 +1,4 @@
-// To be imported before all else: gives this process the flag that compute processes have, where its Node knows it.
+// Import this first. It gives this process the V8 flag of the compute processes, if this Node supports it.
 import { setFlagsFromString } from "node:v8";
 import { flagsFor, REVECTORIZE_FLAG } from "../../src/engine/host/flags.ts";
 

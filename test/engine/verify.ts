@@ -1,8 +1,8 @@
-// `npm run verify`: the long proof that the engine's results are right, for people before a release; the short part is in the tests.
+// `npm run verify`: a long check of the engine's results, to be run before a release. The regular tests cover a small part of it.
 //   npm run verify -- [--all] [--workers N] [--kernel NAME] [--only WORDS]
 //      --all: also the rows that take minutes each (10,000 squarings above 20 million); --kernel: that kernel alone;
 //      --only: the groups that have these words in their names
-// Prints one line for each group and each failure; exit code 1 where anything is wrong.
+// Prints one line for each group and each failure; the exit code is 1 if anything is wrong.
 import "./revectorize.ts";
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";

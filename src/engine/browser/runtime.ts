@@ -1,5 +1,5 @@
-// Replaces the engine's Node-specific modules in the bundle for browsers (see src/web/vite.config.ts). The engine then runs in one thread and uses
-// WebAssembly without shared memory, because browsers allow shared memory only on isolated pages served over HTTPS.
+// Stand-ins for the engine's Node-specific modules, which src/web/vite.config.ts swaps in when it bundles the engine for browsers. The engine then
+// runs in one thread and uses WebAssembly without shared memory, because browsers allow shared memory only on isolated pages served over HTTPS.
 
 /** The end of the import of "memory" in WebAssembly's binary format: its name and kind. The next byte has the flags of its limits. */
 const MEMORY_IMPORT = [...new TextEncoder().encode("memory"), 0x02];
@@ -8,7 +8,7 @@ const PRIVATE = 0x01;
 
 let kernel: WebAssembly.Module | undefined;
 
-/** Compiles the kernel wasm-128 for private memory. bytes: its code for shared memory, which differs only in the flag of the memory import. */
+/** Compiles the kernel (the WebAssembly code that squares). It was built for shared memory, so this patches the flag of its memory import. */
 export function setKernel(bytes: ArrayBuffer): void {
 	const code = new Uint8Array(bytes);
 	const end = code.findIndex((_, at) => MEMORY_IMPORT.every((byte, index) => code[at + index] === byte)) + MEMORY_IMPORT.length;
@@ -50,17 +50,17 @@ export function now(): number {
 
 // Replacements for host/thread-task.ts:
 
-const LOOK_AGAIN_MS = 250;
-const state = { isResting: false };
+const POLL_INTERVAL_MS = 250;
+const state = { isPaused: false };
 
-/** While the engine rests, its work waits. */
-export function setResting(isResting: boolean): void {
-	state.isResting = isResting;
+/** While the engine is paused, yieldToEventLoop() does not return, which halts all tests. */
+export function setPaused(isPaused: boolean): void {
+	state.isPaused = isPaused;
 }
 
-export async function nextTurn(): Promise<void> {
-	do await new Promise((resolve) => setTimeout(resolve, state.isResting ? LOOK_AGAIN_MS : 0));
-	while (state.isResting);
+export async function yieldToEventLoop(): Promise<void> {
+	do await new Promise((resolve) => setTimeout(resolve, state.isPaused ? POLL_INTERVAL_MS : 0));
+	while (state.isPaused);
 }
 
 export function runInThread<Args extends unknown[], Result>(
@@ -71,7 +71,7 @@ export function runInThread<Args extends unknown[], Result>(
 	return Promise.resolve(calculate(...args));
 }
 
-// Replacement for platform/file-error.ts: the page stores the states of unfinished tests.
+// Replacement for platform/file-error.ts. A browser writes no files, so there are no file errors to explain.
 
 export async function refusalOf(action: Promise<void> | undefined): Promise<undefined> {
 	await action;

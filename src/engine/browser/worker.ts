@@ -1,62 +1,61 @@
-// Runs Lucas-Lehmer tests in a web worker of the browser, one after another. It uses the same transform and the same error checks as a daemon, but only
-// one thread.
+// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another. It uses the same arithmetic and error checks as a
+// daemon, but only one thread. The page controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
 import type { SequenceState } from "../saves/save-file.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
-import { residueResult, wholeTest } from "../sequence/sequence.ts";
+import { residueResult, fullTestIterations } from "../sequence/sequence.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
-import { setKernel, setResting } from "./runtime.ts";
+import { setKernel, setPaused } from "./runtime.ts";
 
 declare function postMessage(message: FromEngine): void;
 declare function addEventListener(type: "message", listener: (event: { readonly data: ToEngine }) => void): void;
 
 const KERNEL = "wasm-128";
 /** For smaller exponents BigInt is faster than the transform. */
-const TRANSFORM_FROM = 2_000;
+const MIN_TRANSFORM_EXPONENT = 2_000;
 /** A closed tab loses at most this much work. */
-const SAVE_EVERY_MS = 10_000;
+const SAVE_INTERVAL_MS = 10_000;
 
-/** Aborts the latest test of each exponent, until it has ended. */
-const aborts = new Map<number, AbortController>();
-let latest = Promise.resolve();
+/** The abort controller of each exponent's most recent test, while that test is queued or running. */
+const controllers = new Map<number, AbortController>();
+/** Resolves when all tests requested so far have ended. */
+let queue = Promise.resolve();
 
 addEventListener("message", ({ data }) => {
 	if (data.type === "kernel") setKernel(data.bytes);
-	else if (data.type === "cancel") aborts.get(data.exponent)?.abort();
-	else if (data.type === "rest") setResting(data.isResting);
+	else if (data.type === "cancel") controllers.get(data.exponent)?.abort();
+	else if (data.type === "rest") setPaused(data.isResting);
 	else {
 		const { exponent, resume } = data;
 		const abort = new AbortController();
-		aborts.set(exponent, abort);
-		latest = latest
+		controllers.set(exponent, abort);
+		queue = queue
 			.then(() => test(exponent, resume, abort.signal))
 			.catch((error: unknown) => (abort.signal.aborted ? undefined : postMessage({ type: "failed", exponent, reason: String(error) })))
-			.finally(() => aborts.get(exponent) === abort && aborts.delete(exponent));
+			.finally(() => controllers.get(exponent) === abort && controllers.delete(exponent));
 	}
 });
 
-/** resume: the state that an unfinished test reported, or null. */
+/** `resume` is the state that an unfinished test reported, or null. */
 async function test(exponent: number, resume: unknown, signal: AbortSignal): Promise<void> {
 	signal.throwIfAborted();
-	const iterations = wholeTest(exponent, "LL");
+	const iterations = fullTestIterations(exponent, "LL");
 	const state = (resume ?? undefined) as SequenceState | undefined;
 	const sequence = new LucasLehmer({ squarer: squarerFor(exponent), iterations, resume: state });
 	const { history } = await runSequence(sequence, {
 		signal,
-		saveEveryMs: SAVE_EVERY_MS,
+		saveIntervalMs: SAVE_INTERVAL_MS,
 		store: { write: (save) => Promise.resolve(postMessage({ type: "state", exponent, state: save.state })) },
 		squarers: { safer: (failed) => failed },
 		onProgress: ({ iteration, msPerIteration }) => {
 			const secondsToGo = ((iterations - iteration) * msPerIteration) / 1_000;
 			postMessage({ type: "progress", exponent, done: iteration / iterations, secondsToGo });
 		},
-		onSquarings: () => {},
-		onError: () => {},
 	});
 	const { transformLength } = sequence.squarer;
 	const result = residueResult(sequence.result(), { kind: "LL", exponent, iterations, transformLength, ...history });
@@ -65,6 +64,6 @@ async function test(exponent: number, resume: unknown, signal: AbortSignal): Pro
 }
 
 function squarerFor(exponent: number): Squarer {
-	if (exponent < TRANSFORM_FROM) return new BigIntSquarer(exponent);
+	if (exponent < MIN_TRANSFORM_EXPONENT) return new BigIntSquarer(exponent);
 	return new TransformSquarer({ exponent, kernel: KERNEL, shape: defaultShape(lengthFor(exponent, KERNEL), KERNEL), threads: 1 });
 }

@@ -1,102 +1,60 @@
-// Calls the kernel kernel/assembly/double-powers.ts, which computes 2^p modulo many q at a time with doubles and fused multiply-add.
+// Trial factoring with floating-point numbers. A candidate q divides 2^p - 1 if 2^p = 1 modulo q. The WebAssembly kernel in
+// kernel/assembly/double-powers.ts computes that power for many q at once, by square-and-multiply with Barrett reduction. This file is its driver: it
+// writes the parameters into the kernel's memory, calls it and reads the result. docs/ARITHMETIC.md, section 11, has the mathematics.
 import { compileKernel } from "../host/flags.ts";
-import type { Candidates, CandidateTester } from "./factor-kernel.ts";
+import type { CandidateTester } from "./factor-kernel.ts";
 
-/** For each function of the kernel, the bits in the lower one of the two doubles that hold the first candidate. Two of them split all numbers there. */
+/** The first candidate is passed as the sum of two doubles. For each function of the kernel, this is the number of bits in the lower one. */
 const WORD_BITS = { testOneDouble: 33, testTwoDoubles: 33, testLongDoubles: 43 } as const;
-
-type Name = keyof typeof WORD_BITS;
-
-/** Adding this number to a double rounds it to an integer. */
+/** Adding this number to a double and subtracting it again rounds to an integer. With n times the number, it rounds to a multiple of n. */
 const ROUNDING = 1.5 * 2 ** 52;
-/** K exceeds the bits of the largest candidate by this number (see docs/ARITHMETIC.md, section 11). */
-const BITS_ABOVE = 47;
-/** The first power of 2 has at most this many bits more than the smallest candidate. */
-const START_BITS = 48;
-/** An exponent has at most 31 bits, and each squaring adds one. */
-const MOST_STEPS = 31;
+/** Barrett reduction uses a scale 2^K, where K is this much larger than the number of bits of the largest candidate. */
+const SCALE_EXTRA_BITS = 47;
+/** The squarings start from a power of 2 that has at most this many bits more than the smallest candidate. */
+const START_EXTRA_BITS = 48;
+/** There is at most one squaring for each bit of p. */
+const MAX_SQUARINGS = 31;
 const LANES = 4;
+/** Where each group of parameters starts, in doubles. The order must match the offsets in the kernel. Index 0 has the number of squarings. */
+const INDEX = { candidates: 1, start: 4, scale: 5, result: 8, constants: 12, multipliers: 18 } as const;
 
-/** The positions of the kernel's parameters and result in doubles. The kernel explains them under the same names. The first double holds STEPS. */
-const PLACE = {
-	low: 1,
-	high: 2,
-	distance: 3,
-	start: 4,
-	twoToK: 5,
-	oneByTwoToK: 6,
-	one: 7,
-	result: 8,
-	two: 12,
-	round: 13,
-	roundToWord: 14,
-	roundToWords: 15,
-	roundToK: 16,
-	listOffset: 17,
-	multipliers: 18,
-} as const;
+/** `address` is a page for the parameters. Several testers can share it, if each calls setCandidates() before it is used. */
+export function createDoubleTester(name: keyof typeof WORD_BITS, memory: WebAssembly.Memory, address: number): CandidateTester {
+	const { exports } = new WebAssembly.Instance(compileKernel("double-powers"), { env: { memory } });
+	const test = exports[name] as (parameters: number, list: number, count: number) => void;
+	const squaringCount = new Uint32Array(memory.buffer, address, 1);
+	const parameters = new Float64Array(memory.buffer, address, INDEX.multipliers + MAX_SQUARINGS);
+	const word = 2 ** WORD_BITS[name];
+	let p = 1;
+	return {
+		setExponent(exponent) {
+			p = exponent;
+		},
+		setCandidates({ first, distance, last }) {
+			const low = BigInt.asIntN(WORD_BITS[name], first);
+			parameters.set([Number(low), Number(first - low), Number(distance)], INDEX.candidates);
+			const scale = 2 ** (bitLength(last) + SCALE_EXTRA_BITS);
+			parameters.set([scale, 1 / scale, 1], INDEX.scale);
+			// The last constant is the offset of the entries in the list of candidates.
+			parameters.set([2, ROUNDING, ROUNDING * word, ROUNDING * word ** 2, ROUNDING * scale, 2 ** 52], INDEX.constants);
 
-export class DoublePowers implements CandidateTester {
-	readonly #wordBits: number;
-	readonly #run: (list: number, count: number) => void;
-	readonly #steps: Uint32Array;
-	readonly #numbers: Float64Array;
-	#exponent = 1;
-
-	/** address: a page for the parameters. Testers can share it if setCandidates() is called whenever another one is used. */
-	constructor(name: Name, memory: WebAssembly.Memory, address: number) {
-		const exports = new WebAssembly.Instance(compileKernel("double-powers"), { env: { memory } }).exports;
-		const test = exports[name] as (numbers: number, list: number, count: number) => void;
-		this.#wordBits = WORD_BITS[name];
-		this.#run = (list, count) => test(address, list, count);
-		this.#steps = new Uint32Array(memory.buffer, address, 1);
-		this.#numbers = new Float64Array(memory.buffer, address, PLACE.multipliers + MOST_STEPS);
-	}
-
-	setExponent(exponent: number): void {
-		this.#exponent = exponent;
-	}
-
-	setCandidates({ first, distance, last }: Candidates): void {
-		const low = BigInt.asIntN(this.#wordBits, first);
-		/** K in the documentation. */
-		const topBits = lengthInBits(last) + BITS_ABOVE;
-		const largestStart = lengthInBits(first) - 1 + START_BITS;
-		let steps = 0;
-		while (Math.floor(this.#exponent / 2 ** steps) > largestStart) steps++;
-		const start = Math.floor(this.#exponent / 2 ** steps);
-		this.#steps[0] = steps;
-		const word = 2 ** this.#wordBits;
-		const values: Readonly<Record<Exclude<keyof typeof PLACE, "result" | "multipliers">, number>> = {
-			low: Number(low),
-			high: Number(first - low),
-			distance: Number(distance),
-			start: 2 ** start,
-			twoToK: 2 ** topBits,
-			oneByTwoToK: 2 ** -topBits,
-			one: 1,
-			two: 2,
-			round: ROUNDING,
-			roundToWord: ROUNDING * word,
-			roundToWords: ROUNDING * word ** 2,
-			roundToK: ROUNDING * 2 ** topBits,
-			listOffset: 2 ** 52,
-		};
-		for (const [name, value] of Object.entries(values)) this.#numbers[PLACE[name as keyof typeof PLACE]] = value;
-		for (let step = 0; step < steps; step++) {
-			const bit = Math.floor(this.#exponent / 2 ** (steps - 1 - step)) & 1;
-			this.#numbers[PLACE.multipliers + step] = 2 ** bit;
-		}
-	}
-
-	/** The kernel's result is -(x - 1)^2 for the x = 2^p mod q that is closest to 1. It is 0 if q divides 2^p - 1. */
-	mayHoldFactor(list: number, count: number): boolean {
-		const result = this.#numbers.subarray(PLACE.result, PLACE.result + LANES).fill(Number.NEGATIVE_INFINITY);
-		this.#run(list, count);
-		return result.includes(0);
-	}
+			// The leading bits of p give the start value. Each remaining bit is one squaring, followed by a multiplication by 1 or 2.
+			const maxStart = bitLength(first) - 1 + START_EXTRA_BITS;
+			let squarings = 0;
+			while (p >>> squarings > maxStart) squarings++;
+			squaringCount[0] = squarings;
+			parameters[INDEX.start] = 2 ** (p >>> squarings);
+			for (let i = 0; i < squarings; i++) parameters[INDEX.multipliers + i] = 1 + ((p >>> (squarings - 1 - i)) & 1);
+		},
+		mayContainFactor(list, count) {
+			// Each lane of the result becomes the maximum of -(x - 1)^2 over its candidates, where x = 2^p mod q. So 0 means a factor.
+			const result = parameters.subarray(INDEX.result, INDEX.result + LANES).fill(Number.NEGATIVE_INFINITY);
+			test(address, list, count);
+			return result.includes(0);
+		},
+	};
 }
 
-function lengthInBits(value: bigint): number {
+function bitLength(value: bigint): number {
 	return value.toString(2).length;
 }

@@ -1,75 +1,74 @@
-// Searches for a factor of one exponent in a compute process, by trial factoring or P-1. A returned factor divides 2^p - 1 and is neither 1 nor 2^p
-// - 1. A search that was stopped continues from its save.
-import {
-	EngineError,
-	type FactorProgress,
-	type FactorResult,
-	type FactorSearch,
-	type PMinusOneSearch,
-	type TrialSearch,
-} from "../engine.ts";
+// Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the request's defaults and runs one of two methods. Trial
+// factoring ("TF") tries the candidates 2kp + 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by the
+// bounds B1 and B2. A search that was stopped resumes from its save.
+import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { LARGEST_B2, LARGEST_K_BITS, SMALLEST_B1_BEFORE_B2 } from "../limits.ts";
-import { REPORT_EVERY_MS, type Work } from "../sequence/sequence-run.ts";
+import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Factoring } from "./factoring.ts";
 import { bestBounds, type Bounds } from "./p-minus-1-bound.ts";
 import { searchPMinusOne } from "./p-minus-1.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
-import { bitsOf, kOf } from "./trial-factoring.ts";
+import { bitsForK, kForBits } from "./trial-factoring.ts";
+
+type PMinusOneSearch = Exclude<FactorSearch, TrialSearch>;
 
 /** With this ratio of B2 to B1, both stages of P-1 take about the same time. */
-const B2_FOR_B1 = 30;
+const BALANCED_B2_RATIO = 30;
 
 export interface FactorOrder {
 	readonly exponent: number;
 	readonly search: FactorSearch;
 }
 
-export interface SearchWork extends Omit<Work, "onProgress"> {
+export interface FactoringContext extends Omit<WorkContext, "onProgress"> {
 	readonly factoring: Factoring;
 	readonly onProgress: (progress: FactorProgress) => void;
 }
 
 /** Rejects with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the search. */
-export async function searchFactor({ exponent, search }: FactorOrder, work: SearchWork): Promise<FactorResult> {
+export async function searchFactor({ exponent, search }: FactorOrder, context: FactoringContext): Promise<FactorResult> {
 	const started = now();
-	const { factor, ...done } = await (search.method === "TF" ? tryCandidates(exponent, search, work) : runPMinusOne(exponent, search, work));
-	return { ...done, exponent, factor: factor === undefined ? null : String(factor), seconds: (now() - started) / 1000 };
+	const { factor, ...details } = await (search.method === "TF"
+		? runTrialFactoring(exponent, search, context)
+		: runPMinusOne(exponent, search, context));
+	return { ...details, exponent, factor: factor === undefined ? null : String(factor), seconds: (now() - started) / 1000 };
 }
 
-async function tryCandidates(exponent: number, search: TrialSearch, { factoring, signal, onProgress }: SearchWork) {
-	const { from = bitsOf(1, exponent) } = search;
-	const worthwhile = (): number => bitsOf(factoring.trialLimit(exponent), exponent);
-	const bits = Math.max(from, search.bits ?? (search.from === undefined ? worthwhile() : Math.floor(worthwhile())));
-	// This is also the case if the caller wants to start at a size for which no search is worthwhile, such as 99 bits.
+async function runTrialFactoring(exponent: number, search: TrialSearch, { factoring, signal, onProgress }: FactoringContext) {
+	const { from = bitsForK(1, exponent) } = search;
+	const worthwhileBits = (): number => bitsForK(factoring.trialLimit(exponent), exponent);
+	const bits = Math.max(from, search.bits ?? (search.from === undefined ? worthwhileBits() : Math.floor(worthwhileBits())));
+	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
 	// The search ends at the square root of 2^p - 1.
-	const [fromK, toK] = [from, bits].map((size) => kOf(Math.min(size, exponent / 2), exponent)) as [number, number];
+	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
+	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** LARGEST_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
-	let reported = now();
+	let lastReportAt = now();
 	const onTried = (k: number): void => {
-		if (now() - reported < REPORT_EVERY_MS) return;
-		reported = now();
+		if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+		lastReportAt = now();
 		onProgress({ exponent, kind: "TF", bits, done: k / toK });
 	};
 	const range = { exponent, fromK: Math.max(1, Math.floor(fromK)), toK: Math.ceil(toK) };
-	return { method: "TF", from, bits, factor: await factoring.find(range, signal, onTried) } as const;
+	return { method: "TF", from, bits, factor: await factoring.trialFactor(range, signal, onTried) } as const;
 }
 
-async function runPMinusOne(exponent: number, search: PMinusOneSearch, work: SearchWork) {
-	const bounds = boundsFor(exponent, search, work.squarers.slotsFor(exponent));
-	const found = bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, work);
+async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
+	const bounds = boundsFor(exponent, search, context.squarers.slotsFor(exponent));
+	const found = bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
 	return { method: "P-1", ...bounds, ...found } as const;
 }
 
 function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bounds {
 	if (search.b1 === "auto") {
 		// All factors are larger than 2p.
-		const factoredBits = Math.max(search.factoredBits, bitsOf(1, exponent));
+		const factoredBits = Math.max(search.factoredBits, bitsForK(1, exponent));
 		return bestBounds({ exponent, factoredBits, testsSaved: search.testsSaved, slots });
 	}
 	const { b1, b2 = 0 } = search;
 	if (b2 !== "auto") return { b1, b2 };
-	const usual = Math.min(LARGEST_B2, B2_FOR_B1 * b1);
-	return { b1, b2: b1 < SMALLEST_B1_BEFORE_B2 || chooseStageTwo(b1, usual, slots) === undefined ? 0 : usual };
+	const balanced = Math.min(LARGEST_B2, BALANCED_B2_RATIO * b1);
+	return { b1, b2: b1 < SMALLEST_B1_BEFORE_B2 || chooseStageTwo(b1, balanced, slots) === undefined ? 0 : balanced };
 }

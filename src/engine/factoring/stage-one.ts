@@ -1,5 +1,6 @@
-// The first stage of P-1 computes h = 3^(2pE) mod 2^p - 1, where E is the product of the largest power of each prime up to B1. By Fermat's little theorem, a factor
-// q = 2kp + 1 divides h - 1 if k divides E.
+// The first stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). It computes h = 3^E modulo 2^p - 1, where E is 2p times the largest power
+// of each prime up to the bound B1. For example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By Fermat's little theorem, a prime factor q then divides
+// h - 1 if q - 1 divides E.
 import { primesUpTo } from "../integers/primes.ts";
 import { smallResidue } from "../integers/residue-bytes.ts";
 import type { SequenceState } from "../saves/save-file.ts";
@@ -13,10 +14,10 @@ interface StageOneOptions {
 	readonly resume?: SequenceState | undefined;
 }
 
-/** Computes the power from the highest bit of its exponent on. The base 3 is small, so the squarer can multiply by it at almost no cost. */
+/** Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can multiply by it at almost no cost. */
 export class StageOne extends PMinusOneStage {
 	readonly kind = "P-1";
-	/** The bits of the exponent after the first one, each as 0 or 1. */
+	/** The bits of E after the first one, each as 0 or 1. */
 	readonly #bits: Uint8Array;
 
 	constructor({ squarer, exponentBits, resume }: StageOneOptions) {
@@ -34,7 +35,7 @@ export class StageOne extends PMinusOneStage {
 	}
 }
 
-/** Returns the exponent of the first stage in binary: 2p times the product of the largest power of each prime up to B1. */
+/** Returns E in binary. `exponent` is p. */
 export function stageOneExponent(exponent: number, b1: number): string {
 	return (2n * BigInt(exponent) * productUpTo(b1)).toString(2);
 }
@@ -47,7 +48,7 @@ function productUpTo(bound: number): bigint {
 		while (power * prime <= bound) power *= prime;
 		factors.push(BigInt(power));
 	}
-	// Multiplies neighbours, so that both factors of each multiplication have a similar length.
+	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating one product.
 	while (factors.length > 1) {
 		factors = Array.from({ length: Math.ceil(factors.length / 2) }, (_, i) => (factors[2 * i] ?? 1n) * (factors[2 * i + 1] ?? 1n));
 	}

@@ -1,55 +1,60 @@
-// What the two methods of the second stage of P-1 have in common (see stage-two.ts): their interface, and arithmetic with the residues in the squarer's
-// slots. Work is done in small pieces, and each generator yields the cost of every piece in squarings.
+// The base class of the two methods for the second stage of P-1 factoring (stage-two.ts explains the stage). Both multiply the squarer's current
+// value x by terms made from powers of h, the result of the first stage. They hold those powers in the squarer's "slots", its numbered storage cells.
+//
+// The work takes long, so it is written as generators: each one yields after every small piece, with that piece's cost in squarings.
 import type { Squarer } from "../squaring/squarer.ts";
-import { convolution, SQUARINGS } from "./stage-two-plan.ts";
+import { babyStepsOf, convolutionCost, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
-export interface StageTwoMethod {
-	/** Fills the slots. Meanwhile x, the residue in the squarer, holds intermediate values. */
-	prepare(): Generator<number, void>;
-	/** Multiplies x by the terms for all giant steps from `next` to `last`, and advances `next` after each. */
-	multiplyAll(): Generator<number, void>;
-}
-
-/** Giant steps are counted in multiples of `size`: giant step 4 of size 30 is at 120. */
+/** The giant steps that remain, counted in multiples of `size`: giant step 4 of size 30 is the number 120. */
 export interface GiantSteps {
 	readonly size: number;
 	next: number;
 	readonly last: number;
 }
 
-/** Slots with the same contents in both methods: 1, and the result h of the first stage. Slots from OTHER_SLOTS on hold baby steps or coefficients. */
+/** The slots that hold 1 and h. */
 export const ONE = 0;
 export const BASE = 1;
 
 /** A multiplication: slot `to` becomes slot `a` times slot `b`. */
 export type Product = readonly [to: number, a: number, b: number];
 
-export class SlotArithmetic {
-	readonly #squarer: Squarer;
+export abstract class StageTwoMethod {
+	protected readonly squarer: Squarer;
+	protected readonly babySteps: readonly number[];
+	protected readonly giantSteps: GiantSteps;
 
-	constructor(squarer: Squarer) {
-		this.#squarer = squarer;
+	constructor(squarer: Squarer, plan: StageTwoPlan, giantSteps: GiantSteps) {
+		this.squarer = squarer;
+		this.babySteps = babyStepsOf(plan.step);
+		this.giantSteps = giantSteps;
 	}
+
+	/** Fills the slots. This overwrites x. */
+	abstract prepare(): Generator<number, void>;
+	/** Multiplies x by the terms for all remaining giant steps, and advances giantSteps.next after each. */
+	abstract multiplyAll(): Generator<number, void>;
 
 	/** The products must not depend on each other. */
-	*multiply(...products: readonly Product[]): Generator<number, void> {
-		for (const part of this.#squarer.multiplySlots(products)) yield part * products.length * SQUARINGS.product;
+	protected *multiply(...products: readonly Product[]): Generator<number, void> {
+		for (const share of this.squarer.multiplySlots(products)) yield share * products.length * COST.product;
 	}
 
-	/** See Squarer. */
-	*multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Generator<number, void> {
-		const cost = convolution(result.length) + SQUARINGS.carry * result.filter((slot) => slot >= 0).length;
-		for (const part of this.#squarer.multiplyPolynomials(first, second, result)) yield part * cost;
+	/** The arguments list the slots of the coefficients; see Squarer. */
+	protected *multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Generator<number, void> {
+		const cost = convolutionCost(result.length) + COST.carry * result.filter((slot) => slot >= 0).length;
+		for (const share of this.squarer.multiplyPolynomials(first, second, result)) yield share * cost;
 	}
 
-	/** Stores a power of a slot's value, or its negative. This changes x. */
-	raise(to: number, base: number, power: bigint, isNegative = false): void {
-		const squarer = this.#squarer;
+	/** Slot `to` becomes slot `base` raised to the power, or the negative of that. This overwrites x. */
+	protected raise(to: number, base: number, power: bigint, isNegative = false): void {
+		const { squarer } = this;
 		squarer.load(1n);
 		for (const bit of power.toString(2)) {
 			squarer.square(1);
 			if (bit === "1") squarer.multiplyByKept(base);
 		}
+		// Modulo 2^p - 1, the number 2^p - 2 is -1.
 		if (isNegative) squarer.multiply(squarer.digitsOf((1n << BigInt(squarer.exponent)) - 2n));
 		squarer.keep(to);
 	}

@@ -1,57 +1,47 @@
-// The method of the second stage of P-1 that needs little memory. For each pair of a giant step m and a baby step d with a prime m - d or m + d, it
-// multiplies by h^(m^2) - h^(d^2). This is a multiple of both h^(m - d) - 1 and h^(m + d) - 1, because m^2 - d^2 = (m - d)(m + d).
+// The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs a product that contains h^r - 1 for every prime r
+// in a range, where h is the result of the first stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
+//
+// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) is a multiple of both h^(m - d) - 1 and h^(m + d) - 1. So this method stores
+// h^(d^2) for all baby steps, and needs one multiplication for each pair (m, d) that gives at least one prime.
 import { isPrime } from "../integers/primes.ts";
-import type { Squarer } from "../squaring/squarer.ts";
-import { BASE, type GiantSteps, SlotArithmetic, type StageTwoMethod } from "./stage-two-method.ts";
-import { OTHER_SLOTS, SQUARINGS } from "./stage-two-plan.ts";
+import { BASE, StageTwoMethod } from "./stage-two-method.ts";
+import { FIXED_SLOTS, COST } from "./stage-two-plan.ts";
 
-/** h^(m^2) for the present giant step m. */
+/** The slot with h^(m^2) for the current giant step m. */
 const GIANT = 2;
-/** h^((m + size)^2 - m^2), by which GIANT is multiplied for the next giant step. */
+/** The slot with h^((m + size)^2 - m^2), which takes GIANT to the next giant step. */
 const RATIO = 3;
-/** h^(2 size^2), by which RATIO is multiplied then. */
+/** The slot with h^(2 size^2), which takes RATIO to the next giant step. */
 const GROWTH = 4;
 
-export class PairMethod implements StageTwoMethod {
-	readonly #squarer: Squarer;
-	readonly #arithmetic: SlotArithmetic;
-	readonly #babySteps: readonly number[];
-	readonly #giantSteps: GiantSteps;
-
-	constructor(squarer: Squarer, babySteps: readonly number[], giantSteps: GiantSteps) {
-		this.#squarer = squarer;
-		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#babySteps = babySteps;
-		this.#giantSteps = giantSteps;
-	}
-
+export class PairMethod extends StageTwoMethod {
 	*prepare(): Generator<number, void> {
-		const size = BigInt(this.#giantSteps.size);
-		const m = size * BigInt(this.#giantSteps.next);
+		const size = BigInt(this.giantSteps.size);
+		const m = size * BigInt(this.giantSteps.next);
 		const powers: (readonly [slot: number, power: bigint])[] = [
 			[GIANT, m ** 2n],
 			[RATIO, (m + size) ** 2n - m ** 2n],
 			[GROWTH, 2n * size ** 2n],
-			...this.#babySteps.map((babyStep, i) => [OTHER_SLOTS + i, BigInt(babyStep) ** 2n] as const),
+			...this.babySteps.map((babyStep, i) => [FIXED_SLOTS + i, BigInt(babyStep) ** 2n] as const),
 		];
 		for (const [slot, power] of powers) {
-			this.#arithmetic.raise(slot, BASE, power);
-			yield SQUARINGS.power;
+			this.raise(slot, BASE, power);
+			yield COST.power;
 		}
 	}
 
 	*multiplyAll(): Generator<number, void> {
-		const giantSteps = this.#giantSteps;
+		const { giantSteps } = this;
 		while (giantSteps.next <= giantSteps.last) {
 			const m = giantSteps.next * giantSteps.size;
-			for (const [i, babyStep] of this.#babySteps.entries()) {
+			for (const [i, babyStep] of this.babySteps.entries()) {
 				if (!isPrime(m - babyStep) && !isPrime(m + babyStep)) continue;
-				this.#squarer.multiplyByKept(GIANT, OTHER_SLOTS + i);
-				yield SQUARINGS.pair;
+				this.squarer.multiplyByKept(GIANT, FIXED_SLOTS + i);
+				yield COST.pair;
 			}
 			giantSteps.next++;
-			yield* this.#arithmetic.multiply([GIANT, GIANT, RATIO]);
-			yield* this.#arithmetic.multiply([RATIO, RATIO, GROWTH]);
+			yield* this.multiply([GIANT, GIANT, RATIO]);
+			yield* this.multiply([RATIO, RATIO, GROWTH]);
 		}
 	}
 }

@@ -1,44 +1,45 @@
-// Estimates how long a test takes on this machine. It starts with the speed of a common machine and learns from the progress and results of tests.
+// Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this machine. It starts from the speed of a typical machine,
+// and learns from the progress reports and results of real tests.
 import type { Certificate, FactorProgress, FactorResult, ProofVerdict, TestResult } from "../engine.ts";
 import { LARGEST_TRANSFORM_EXPONENT } from "../limits.ts";
 
-/** Milliseconds per squaring for p = 1,000,000 on one core. This is used for tests that are too short to justify a measurement. */
-const FIRST_GUESS_MS = 0.1;
-const LEAST_MEASURED_EXPONENT = 500_000;
-/** Weight of the old value in the average with a new measurement. */
+/** Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has been measured. */
+const DEFAULT_MS_AT_A_MILLION = 0.1;
+/** Tests of smaller exponents are too short to justify a measurement in advance. */
+const MIN_MEASURED_EXPONENT = 500_000;
+/** The weight of the old value in the moving average. */
 const OLD_WEIGHT = 0.7;
 
 export class CostModel {
-	/** For each octave of the exponent, the milliseconds per squaring divided by p log2(p). */
+	/** Measured milliseconds per unit of squaringCost(), by octave: floor(log2(p)). */
 	readonly #rates = new Map<number, number>();
 	readonly #measure: ((exponent: number) => number) | undefined;
 
-	/** measure: times a squaring for an exponent, in milliseconds. Without it, no measurement is made before the first test. */
+	/** `measure` times one squaring, in milliseconds. If it is given, it is called for exponents that are far from all known measurements. */
 	constructor(measure?: (exponent: number) => number) {
 		this.#measure = measure;
 	}
 
 	/** Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are not squarings. */
-	observe(progress: FactorProgress): void {
+	recordProgress(progress: FactorProgress): void {
 		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2") this.#learn(progress.exponent, progress.msPerIteration);
 	}
 
-	/** Treats a test that ran without a search for factors as one measurement. */
-	finished(result: TestResult | FactorResult | ProofVerdict | Certificate): void {
+	/** Learns from the total time of a test. Primes are skipped, because their time may include a second run. */
+	recordResult(result: TestResult | FactorResult | ProofVerdict | Certificate): void {
 		if ("kind" in result && !result.prime) this.#learn(result.exponent, (result.seconds * 1000) / result.iterations);
 	}
 
-	/** Estimates the time from the closest octave that was measured, also for exponents that are too large for a test but not for factoring. */
+	/** Extrapolates from the nearest measured octave. This also works for exponents that can only be factored, not tested. */
 	msPerIteration(exponent: number): number {
-		const wanted = Math.log2(exponent) - 0.5;
-		let nearest = FIRST_GUESS_MS / squaringCost(1_000_000);
-		let distance = Number.POSITIVE_INFINITY;
-		for (const [octave, rate] of this.#rates)
-			if (Math.abs(octave - wanted) < distance) [nearest, distance] = [rate, Math.abs(octave - wanted)];
-		const isMeasurable = exponent >= LEAST_MEASURED_EXPONENT && exponent <= LARGEST_TRANSFORM_EXPONENT;
-		if (distance < 1 || !isMeasurable || this.#measure === undefined) return nearest * squaringCost(exponent);
-		this.#learn(exponent, this.#measure(exponent));
-		return this.msPerIteration(exponent);
+		const distance = (octave: number): number => Math.abs(octave + 0.5 - Math.log2(exponent));
+		const [nearest = Number.POSITIVE_INFINITY] = [...this.#rates.keys()].toSorted((a, b) => distance(a) - distance(b));
+		const isMeasurable = exponent >= MIN_MEASURED_EXPONENT && exponent <= LARGEST_TRANSFORM_EXPONENT;
+		if (distance(nearest) >= 1 && isMeasurable && this.#measure !== undefined) {
+			this.#learn(exponent, this.#measure(exponent));
+			return this.msPerIteration(exponent);
+		}
+		return (this.#rates.get(nearest) ?? DEFAULT_MS_AT_A_MILLION / squaringCost(1_000_000)) * squaringCost(exponent);
 	}
 
 	testSeconds(exponent: number): number {

@@ -1,4 +1,5 @@
-// Runtime features for the kernels: V8's flag for 256-bit vectors in WebAssembly, the flags of a compute process, and explicit garbage collection.
+// The experimental features of Node and V8 that make the engine's arithmetic code (its kernels) fast: which flags a compute process is started with,
+// how a WebAssembly kernel is compiled, and explicit garbage collection. In browsers, browser/runtime.ts replaces this module.
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { setFlagsFromString } from "node:v8";
@@ -10,39 +11,35 @@ export const REVECTORIZE_FLAG = "--experimental-wasm-revectorize";
 /** The flag that enables node:ffi, which calls machine code, in Node 26.1 to 26.8. */
 const FFI_FLAG = "--experimental-ffi";
 
-/** Whether several threads can work on one transform. In the bundle for browsers, browser/runtime.ts replaces this module. */
+/** Whether WebAssembly memory can be shared, so that several threads can work on one squaring. */
 export const HAS_SHARED_MEMORY = true;
 
 export function isRevectorizing(): boolean {
-	return [...process.execArgv, ...process.argv].some((given) => given.replaceAll("_", "-") === REVECTORIZE_FLAG);
+	return [...process.execArgv, ...process.argv].some((argument) => argument.replaceAll("_", "-") === REVECTORIZE_FLAG);
 }
 
 /**
- * Compiles a WebAssembly kernel. V8 joins vectors only in code that it compiles after the flag was set, so the flag is set here. It is passed as an
- * argument of the main module, not of Node: as an option of Node, it would make V8 compile Node's own modules again at each start, because their
- * cached code is for the default flags.
+ * Compiles a WebAssembly kernel. REVECTORIZE_FLAG is passed to the script rather than to Node, and only takes effect here. As an option of Node it
+ * would slow down every start, because the code cache of Node's own modules is valid only with the default flags.
  */
 export function compileKernel(name: string): WebAssembly.Module {
 	if (process.argv.includes(REVECTORIZE_FLAG)) setFlagsFromString(REVECTORIZE_FLAG);
 	return new WebAssembly.Module(readFileSync(new URL(`${name}.wasm`, KERNELS_FOLDER)));
 }
 
-/** The numbers of crashes after which processes no longer use machine code, V8's flag, fused multiply-add, and finally the transform. */
-export const CAUTION = { noNative: 1, noFlag: 2, plainKernel: 3, reference: 4 } as const;
+/** Each feature is disabled once this many compute processes have crashed. Without the transform, only BigInt arithmetic is left. */
+export const CRASH_LIMITS = { machineCode: 1, revectorize: 2, fusedMultiplyAdd: 3, transform: 4 } as const;
 
-/**
- * The flags for a process with this caution. Node would exit at once if it did not know a flag. FFI_FLAG must be an option of Node, and REVECTORIZE_FLAG an
- * argument of the main module (see compileKernel()).
- */
-export function flagsFor(caution: number): string[] {
-	const isBehindFlag = !isBuiltin("node:ffi") && process.allowedNodeEnvironmentFlags.has(FFI_FLAG);
+/** The flags for a new process. Only flags that this Node supports are included, because an unknown one would make it exit at once. */
+export function flagsFor(crashCount: number): string[] {
+	const needsFfiFlag = !isBuiltin("node:ffi") && process.allowedNodeEnvironmentFlags.has(FFI_FLAG);
 	return [
-		...(caution < CAUTION.noNative && isBehindFlag ? [FFI_FLAG] : []),
-		...(caution < CAUTION.noFlag && canRevectorize() ? [REVECTORIZE_FLAG] : []),
+		...(crashCount < CRASH_LIMITS.machineCode && needsFfiFlag ? [FFI_FLAG] : []),
+		...(crashCount < CRASH_LIMITS.revectorize && canRevectorize() ? [REVECTORIZE_FLAG] : []),
 	];
 }
 
-/** Whether this Node was built with the flag, as only V8 for x64 is. V8's flags are not in Node's list of allowed flags. */
+/** Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks at the build configuration. */
 function canRevectorize(): boolean {
 	const variables = Object.entries(process.config.variables);
 	return variables.some(([name, value]) => name === "v8_enable_wasm_simd256_revec" && Number(value) === 1);

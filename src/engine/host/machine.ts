@@ -1,17 +1,16 @@
-// The resources that tests use on this machine: process priority, processor time and memory. Also a clock that stops while the process is
-// suspended.
+// The engine's access to the machine: process priority, processor time, memory size, and a clock that stops while the process is suspended.
 import { constants, setPriority, totalmem } from "node:os";
 
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
-/** A gap between two now() calls is a suspension if it exceeds SHORTEST_SUSPENSION_MS and is UNUSUAL_FACTOR times longer than recent gaps. */
-const SHORTEST_SUSPENSION_MS = 3_000;
+/** A gap between two now() calls is a suspension if it exceeds MIN_SUSPENSION_MS and is UNUSUAL_FACTOR times longer than recent gaps. */
+const MIN_SUSPENSION_MS = 3_000;
 const UNUSUAL_FACTOR = 10;
 /** The longest recent gap decays by this factor with each call. */
 const GAP_DECAY = 0.99;
-let lastCall = 0;
-let suspended = 0;
-let longestGap = 0;
+let lastCallMs = 0;
+let suspendedMs = 0;
+let longestGapMs = 0;
 
 /**
  * Monotonic milliseconds during which this process could run. Time in which it was suspended (Ctrl-Z, `docker pause`) or the machine slept is left
@@ -20,16 +19,16 @@ let longestGap = 0;
  */
 export function now(): number {
 	const time = process.uptime() * 1_000;
-	const gap = time - lastCall;
-	if (gap > Math.max(SHORTEST_SUSPENSION_MS, UNUSUAL_FACTOR * longestGap)) suspended += gap;
-	// This includes suspensions. Otherwise work in steps of some seconds would always look suspended, and this clock would stand still.
-	longestGap = Math.max(gap, GAP_DECAY * longestGap);
-	lastCall = time;
-	return time - suspended;
+	const gap = time - lastCallMs;
+	if (gap > Math.max(MIN_SUSPENSION_MS, UNUSUAL_FACTOR * longestGapMs)) suspendedMs += gap;
+	// Suspensions count as recent gaps too. Otherwise work in steps of several seconds would always look like a suspension.
+	longestGapMs = Math.max(gap, GAP_DECAY * longestGapMs);
+	lastCallMs = time;
+	return time - suspendedMs;
 }
 
-/** Sets the priority, from 0 (normal) to 19 (lowest). Often only root can raise it again; where that is refused, it stays as it is. */
-export function takePriority(nice: number): void {
+/** Sets the priority, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root may raise the priority. */
+export function trySetPriority(nice: number): void {
 	try {
 		setPriority(nice);
 	} catch (error) {
@@ -43,13 +42,13 @@ export function cpuSeconds(): number {
 	return (user + system) / 1e6;
 }
 
-/** Default share of the memory for P-1. The rest is for the system, other programs and the tests themselves. */
-const SHARE = 1 / 4;
+/** The default share of the memory for P-1 factoring, which is faster the more it has. The rest is for tests and other programs. */
+const MEMORY_SHARE = 1 / 4;
 const MIB = 2 ** 20;
 
 /** Default memory for P-1, from the memory of the machine or of the container in which this process runs. */
 export function defaultMemoryMib(): number {
 	// Without a limit, this is 0 or larger than any memory.
-	const allowed = process.constrainedMemory();
-	return Math.floor((Math.min(totalmem(), allowed > 0 ? allowed : Number.POSITIVE_INFINITY) * SHARE) / MIB);
+	const limit = process.constrainedMemory();
+	return Math.floor((Math.min(totalmem(), limit || Number.POSITIVE_INFINITY) * MEMORY_SHARE) / MIB);
 }

@@ -1,36 +1,31 @@
-// Long calculations during which the process still handles messages, either in a worker thread or with regular pauses.
+// Two ways for a process to keep handling messages during a long calculation: run the calculation in a worker thread, or pause it regularly.
+import { once } from "node:events";
 import { extname } from "node:path";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { now } from "./machine.ts";
 import { hasRoomForThread } from "../../platform/thread-limit.ts";
 
-const POLL_MS = 50;
+const POLL_INTERVAL_MS = 50;
 const MAIN = new URL(`./thread-main${extname(import.meta.url)}`, import.meta.url);
 
 /**
- * Calls an exported function in a new worker thread. If the process cannot have another thread, the function runs in this one, and messages wait.
- * module: the URL of the module that exports the function under its name. Rejects if the function throws. If pause() rejects, the thread is ended
- * and the rejection is passed on.
+ * Calls a function in a new worker thread. `module` is the URL of the module that exports it. While waiting, this calls pause() regularly; if that
+ * rejects, the thread is terminated. If no more threads can be started, the function runs in this thread and blocks it.
  */
 export async function runInThread<Args extends unknown[], Result>(
 	module: string,
-	{ name }: (...args: Args) => Result,
+	calculate: (...args: Args) => Result,
 	args: Args,
 	pause: Pause,
 ): Promise<Result> {
-	if (!hasRoomForThread()) {
-		const functions: Readonly<Record<string, (...args: Args) => Result>> = await import(module);
-		return functions[name]!(...args);
-	}
-	const thread = new Worker(MAIN, { workerData: { module, name, args } });
-	const { promise, resolve, reject } = Promise.withResolvers<{ readonly posted: Result }>();
-	thread.once("message", (posted: Result) => resolve({ posted }));
-	thread.once("error", reject);
+	if (!hasRoomForThread()) return calculate(...args);
+	const thread = new Worker(MAIN, { workerData: { module, name: calculate.name, args } });
+	const answer = once(thread, "message");
 	try {
 		for (;;) {
-			const done = await Promise.race([promise, sleep(POLL_MS)]);
-			if (done !== undefined) return done.posted;
+			const messages = await Promise.race([answer, sleep(POLL_INTERVAL_MS)]);
+			if (messages !== undefined) return messages[0];
 			// now() treats a long gap between two calls as a suspension of the process, so it is also called while this thread only waits.
 			now();
 			await pause();
@@ -40,17 +35,16 @@ export async function runInThread<Args extends unknown[], Result>(
 	}
 }
 
-/** Lets the process handle messages. */
-export async function nextTurn(): Promise<void> {
-	await setImmediate();
+export function yieldToEventLoop(): Promise<void> {
+	return setImmediate();
 }
 
-/** Is called between the steps of a long calculation. It handles messages, and rejects once the calculation was aborted. */
+/** Called between the steps of a long calculation. It lets the process handle messages, and rejects once the calculation is aborted. */
 export type Pause = () => Promise<void>;
 
 export function pauseUnlessAborted(signal: AbortSignal): Pause {
 	return async () => {
-		await nextTurn();
+		await yieldToEventLoop();
 		signal.throwIfAborted();
 	};
 }

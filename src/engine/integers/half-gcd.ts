@@ -1,13 +1,20 @@
-// The Jacobi symbol and the greatest common divisor of large numbers in O(M(n) log n), by the half-gcd algorithm. The results are exact. N. Möller,
-// On Schönhage's algorithm and subquadratic integer gcd computation (2008): a reduction that never goes too far. R. P. Brent and P. Zimmermann, An
-// O(M(n) log n) algorithm for the Jacobi symbol (2010): the symbol follows from the quotients modulo 8.
+// The greatest common divisor (gcd) and the Jacobi symbol of numbers with millions of bits. P-1 factoring needs the first. The second is a sign that
+// the Lucas-Lehmer test uses as an error check; it can be tracked along the steps of a gcd computation.
+//
+// Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is zero, which takes quadratic time. But the multiples
+// depend almost only on the leading bits. So the half-gcd algorithm runs recursively on the upper halves of the numbers, records the steps in a 2x2
+// matrix, and applies that to the whole numbers with a few fast multiplications.
+//
+// N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the rule for stopping before a step could be wrong for
+// the whole numbers. R. P. Brent and P. Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), show that the symbol follows from the
+// multiples modulo 8.
 
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;
 
 /** Numbers of at most this many bits are reduced in doubles. */
-const PLAIN_BITS = 50;
-/** For numbers of at most this many bits, the upper PLAIN_BITS bits are reduced repeatedly. Longer numbers are split into halves. */
+const DOUBLE_BITS = 50;
+/** For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer numbers are split into halves. */
 const SHORT_BITS = 1000;
 
 /** The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value is not negative. */
@@ -27,19 +34,19 @@ function reduce(a: bigint, b: bigint, symbol: SymbolState | undefined): bigint {
 	while (a !== 0n && b !== 0n) {
 		({ a, b } = halfGcd(a, b, symbol));
 		// One step of Euclid's algorithm continues where the half-gcd stops.
-		[a, b] = apply(euclidStep(a, b, 0n, symbol) ?? IDENTITY, a, b);
+		[a, b] = applySteps(euclidStep(a, b, 0n, symbol) ?? IDENTITY, a, b);
 	}
 	return a + b;
 }
 
 /**
- * The Jacobi symbol (a | b) while multiples of one number are subtracted from the other. It needs only a and b modulo 8. By quadratic reciprocity,
- * the symbol may change to (b | a), so that its denominator stays odd.
+ * Tracks the Jacobi symbol (a | b) during Euclid's algorithm, which needs only a and b modulo 8. Subtracting a multiple of the "denominator" b from
+ * the "numerator" a leaves the symbol unchanged. To reduce b instead, the two swap roles, which may flip the sign by the law of quadratic
+ * reciprocity. The denominator must always be odd.
  */
 class SymbolState {
 	readonly #numbers: [a: number, b: number];
-	/** Which of the two numbers is the denominator now. */
-	#below: 0 | 1 = 1;
+	#denominatorIndex: 0 | 1 = 1;
 	sign = 1;
 
 	constructor(a: number, b: number) {
@@ -49,18 +56,19 @@ class SymbolState {
 	/** Subtracts a multiple of the other number from a (which = 0) or b (which = 1). */
 	reduce(which: 0 | 1, quotient: number): void {
 		const other = which === 0 ? 1 : 0;
-		const [from, numerator] = [this.#numbers[which], this.#numbers[other]];
+		const from = this.#numbers[which];
+		const numerator = this.#numbers[other];
 		const reduced = (from - quotient * numerator) & 7;
 		this.#numbers[which] = reduced;
-		if (this.#below !== which) return;
+		if (this.#denominatorIndex !== which) return;
 		if (numerator % 2 === 1) {
-			// Before the denominator is reduced, an odd numerator takes its place by reciprocity.
+			// The denominator is being reduced. An odd numerator can take over its role.
 			this.sign *= reciprocity(from, numerator);
-			this.#below = other;
+			this.#denominatorIndex = other;
 		} else if (numerator % 4 === 2) {
-			// An even numerator 2m has (2m | d) = (2 | d)(m | d). For multiples of 4 or 8, d mod 4 and d mod 8 stay the same, and so does the sign.
+			// An even numerator cannot. For 2m with m odd, (2m | d) = (2 | d)(m | d) gives the change of sign. For a multiple of 4 there is none.
 			const odd = numerator / 2;
-			this.sign *= two(from) * two(reduced) * reciprocity(from, odd) * reciprocity(reduced, odd);
+			this.sign *= symbolOfTwo(from) * symbolOfTwo(reduced) * reciprocity(from, odd) * reciprocity(reduced, odd);
 		}
 	}
 }
@@ -71,11 +79,11 @@ function reciprocity(a: number, b: number): number {
 }
 
 /** Returns (2 | d), which is 1 if d is 1 or 7 modulo 8. */
-function two(d: number): number {
+function symbolOfTwo(d: number): number {
 	return d === 1 || d === 7 ? 1 : -1;
 }
 
-/** A product of elementary matrices: (a, b) before the steps = matrix * (a, b) after them. Its entries are not negative, its determinant is 1. */
+/** Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries are not negative, and its determinant is 1. */
 type Matrix = readonly [bigint, bigint, bigint, bigint];
 const IDENTITY: Matrix = [1n, 0n, 0n, 1n];
 
@@ -86,64 +94,57 @@ interface Reduced {
 }
 
 /**
- * Reduces (a, b), which have at most n bits, as long as both stay at least 2^s with s = floor(n / 2) + 1. The entries of the matrix are then at
- * most 2^(n - s). Therefore the same steps keep longer numbers positive if a and b are their upper parts.
+ * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both stay at least 2^s, with s = floor(n / 2) + 1. The
+ * entries of the matrix are then at most 2^(n - s), so the same steps are valid for any longer numbers that begin with a and b.
  */
 function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced {
 	const n = bitLength(a > b ? a : b);
 	const s = Math.floor(n / 2) + 1;
 	if (bitLength(a < b ? a : b) <= s) return { matrix: IDENTITY, a, b };
-	if (n <= PLAIN_BITS) return plainHalfGcd(Number(a), Number(b), 2 ** s, symbol);
-	const least = 1n << BigInt(s);
-	const reach = n <= SHORT_BITS ? PLAIN_BITS : Math.ceil(n / 2);
+	if (n <= DOUBLE_BITS) return halfGcdInDoubles(Number(a), Number(b), 2 ** s, symbol);
+	const min = 1n << BigInt(s);
+	const maxUpperBits = n <= SHORT_BITS ? DOUBLE_BITS : Math.ceil(n / 2);
 	let matrix = IDENTITY;
 	for (;;) {
-		const larger = bitLength(a > b ? a : b);
-		const drop = Math.max(0, 2 * s - larger, larger - reach);
-		const bits = BigInt(drop);
-		const upper = halfGcd(a >> bits, b >> bits, symbol);
-		let step = upper.matrix;
-		if (step === IDENTITY) {
-			const single = euclidStep(a, b, least, symbol);
-			if (single === undefined) return { matrix, a, b };
-			step = single;
-		}
-		if (step === upper.matrix && n > SHORT_BITS) {
-			// Applies the same steps to the lower bits.
-			const [lowA, lowB] = apply(step, BigInt.asUintN(drop, a), BigInt.asUintN(drop, b));
-			[a, b] = [(upper.a << bits) + lowA, (upper.b << bits) + lowB];
-		} else [a, b] = apply(step, a, b);
-		matrix = matrix === IDENTITY ? step : product(matrix, step);
+		const largerBits = bitLength(a > b ? a : b);
+		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
+		const shift = BigInt(droppedBits);
+		const upper = halfGcd(a >> shift, b >> shift, symbol);
+		// If the upper bits allow no step, a single one is tried on the whole numbers.
+		const steps = upper.matrix === IDENTITY ? euclidStep(a, b, min, symbol) : upper.matrix;
+		if (steps === undefined) return { matrix, a, b };
+		if (steps === upper.matrix && n > SHORT_BITS) {
+			// The upper bits are already reduced, so it is faster to apply the steps only to the lower ones.
+			const [lowA, lowB] = applySteps(steps, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
+			a = (upper.a << shift) + lowA;
+			b = (upper.b << shift) + lowB;
+		} else [a, b] = applySteps(steps, a, b);
+		matrix = matrix === IDENTITY ? steps : multiplyMatrices(matrix, steps);
 	}
 }
 
-/** Divides the larger number by the smaller one so that the remainder is at least `least`. Returns undefined if that is impossible. */
-function euclidStep(a: bigint, b: bigint, least: bigint, symbol: SymbolState | undefined): Matrix | undefined {
-	if (a < least || b < least) return undefined;
-	const quotient = a >= b ? (a - least) / b : (b - least) / a;
+/** One step: subtracts the smaller number from the larger as often as possible while leaving at least `min`. Returns undefined if that is never. */
+function euclidStep(a: bigint, b: bigint, min: bigint, symbol: SymbolState | undefined): Matrix | undefined {
+	if (a < min || b < min) return undefined;
+	const quotient = a >= b ? (a - min) / b : (b - min) / a;
 	if (quotient === 0n) return undefined;
-	const low = Number(quotient & 7n);
-	if (a >= b) {
-		symbol?.reduce(0, low);
-		return [1n, quotient, 0n, 1n];
-	}
-	symbol?.reduce(1, low);
-	return [1n, 0n, quotient, 1n];
+	symbol?.reduce(a >= b ? 0 : 1, Number(quotient & 7n));
+	return a >= b ? [1n, quotient, 0n, 1n] : [1n, 0n, quotient, 1n];
 }
 
-/** Does the same in doubles, which are exact below 2^53. */
-function plainHalfGcd(a: number, b: number, least: number, symbol: SymbolState | undefined): Reduced {
+/** halfGcd() for small numbers, in doubles, which are exact below 2^53. */
+function halfGcdInDoubles(a: number, b: number, min: number, symbol: SymbolState | undefined): Reduced {
 	let [m00, m01, m10, m11] = [1, 0, 0, 1];
 	for (;;) {
 		if (a >= b) {
-			const quotient = Math.floor((a - least) / b);
+			const quotient = Math.floor((a - min) / b);
 			if (quotient === 0) break;
 			a -= quotient * b;
 			m01 += quotient * m00;
 			m11 += quotient * m10;
 			symbol?.reduce(0, quotient & 7);
 		} else {
-			const quotient = Math.floor((b - least) / a);
+			const quotient = Math.floor((b - min) / a);
 			if (quotient === 0) break;
 			b -= quotient * a;
 			m00 += quotient * m01;
@@ -155,12 +156,12 @@ function plainHalfGcd(a: number, b: number, least: number, symbol: SymbolState |
 	return { matrix, a: BigInt(a), b: BigInt(b) };
 }
 
-/** Returns matrix^-1 * (a, b). */
-function apply([m00, m01, m10, m11]: Matrix, a: bigint, b: bigint): [bigint, bigint] {
+/** Returns (a, b) after the steps, by multiplying with the inverse of their matrix. */
+function applySteps([m00, m01, m10, m11]: Matrix, a: bigint, b: bigint): [bigint, bigint] {
 	return [m11 * a - m01 * b, m00 * b - m10 * a];
 }
 
-function product([a00, a01, a10, a11]: Matrix, [b00, b01, b10, b11]: Matrix): Matrix {
+function multiplyMatrices([a00, a01, a10, a11]: Matrix, [b00, b01, b10, b11]: Matrix): Matrix {
 	return [a00 * b00 + a01 * b10, a00 * b01 + a01 * b11, a10 * b00 + a11 * b10, a10 * b01 + a11 * b11];
 }
 

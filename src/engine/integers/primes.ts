@@ -1,4 +1,4 @@
-// Primes and common divisors of small numbers, such as exponents, and powers of 2 modulo a number.
+// Elementary number theory for small numbers: a primality test, a prime sieve, and modular powers of 2.
 
 /** Tests by trial division whether n is prime. */
 export function isPrime(n: number): boolean {
@@ -7,16 +7,16 @@ export function isPrime(n: number): boolean {
 	return true;
 }
 
-/** Numbers that are sieved at a time. Their flags fit into the second-level cache. */
-const SIEVED = 2 ** 18;
+/** This many numbers are sieved at a time, so that their flags fit into the second-level cache. */
+const SEGMENT_LENGTH = 2 ** 18;
 
-/** Yields the primes up to the bound in rising order. The sieve of Eratosthenes goes only as far as the caller reads. */
+/** Yields the primes up to the bound in ascending order, by a segmented sieve of Eratosthenes that runs only as far as the caller reads. */
 export function* primesUpTo(bound: number): Generator<number, void> {
 	if (bound < 2) return;
 	const divisors = [...primesUpTo(Math.floor(Math.sqrt(bound)))];
-	const isComposite = new Uint8Array(Math.min(SIEVED, bound));
-	for (let start = 2; start <= bound; start += SIEVED) {
-		const end = Math.min(start + SIEVED, bound + 1);
+	const isComposite = new Uint8Array(Math.min(SEGMENT_LENGTH, bound));
+	for (let start = 2; start <= bound; start += SEGMENT_LENGTH) {
+		const end = Math.min(start + SEGMENT_LENGTH, bound + 1);
 		isComposite.fill(0);
 		for (const divisor of divisors) {
 			if (divisor * divisor >= end) break;
@@ -27,12 +27,7 @@ export function* primesUpTo(bound: number): Generator<number, void> {
 	}
 }
 
-/** The greatest common divisor, by Euclid's algorithm. */
-export function gcd(a: number, b: number): number {
-	return b === 0 ? a : gcd(b, a % b);
-}
-
-/** 2^exponent modulo a number. */
+/** 2^exponent modulo a number, by square-and-multiply. */
 export function powerOfTwo(exponent: number, modulus: bigint): bigint {
 	let power = 1n % modulus;
 	for (const bit of exponent.toString(2)) power = (power * power * (bit === "1" ? 2n : 1n)) % modulus;

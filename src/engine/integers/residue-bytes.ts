@@ -1,4 +1,4 @@
-// Residues as little-endian bytes: creating them, rotating them by a shift, and converting them from and to BigInt.
+// Helpers for residues, which are numbers modulo 2^p - 1 (p is the "exponent"), held as ceil(p / 8) little-endian bytes.
 import { toHex, writeHex } from "../host/hexadecimal.ts";
 
 /** Returns the residue of a value below 256. */
@@ -25,19 +25,20 @@ export function isAllOnes(bytes: Uint8Array, exponent: number): boolean {
 }
 
 /**
- * Returns residue / 9 modulo 2^p - 1 for odd p. A PRP test computes 3^(2^p), and GIMPS reports 3^(2^p - 2), which is a ninth of it. For one k from 0 to 8, residue + k (2^p - 1) is divisible by 9. This is the k for which the
- * division of residue + k 2^p by 9 leaves the remainder k.
+ * Returns residue / 9 modulo 2^p - 1, for odd p. A probable-prime test computes 3^(2^p), but GIMPS reports 3^(2^p - 2), which is a ninth of it.
+ * For exactly one k from 0 to 8, residue + k (2^p - 1) is divisible by 9. So this tries each k: it divides residue + k 2^p by 9, by long division,
+ * until the remainder is k.
  */
 export function divideByNine(residue: Uint8Array, exponent: number): Uint8Array {
 	const quotient = new Uint8Array(residue.length);
 	for (let k = 0; ; k++) {
 		let remainder = k;
-		let size = 2 ** (exponent - 8 * (residue.length - 1));
+		let radix = 2 ** (exponent - 8 * (residue.length - 1));
 		for (let i = residue.length - 1; i >= 0; i--) {
-			const value = remainder * size + (residue[i] as number);
+			const value = remainder * radix + (residue[i] as number);
 			quotient[i] = value / 9;
 			remainder = value % 9;
-			size = 256;
+			radix = 256;
 		}
 		if (remainder === k) return quotient;
 	}
@@ -49,20 +50,20 @@ export function bigIntToBytes(value: bigint, length: number): Uint8Array<ArrayBu
 	const bytes = new Uint8Array(length);
 	const start = length - Math.ceil(digits.length / 2);
 	writeHex(digits.length % 2 === 0 ? digits : `0${digits}`, bytes, start);
-	// oxlint-disable-next-line unicorn/no-array-reverse -- in place, for it is large
+	// oxlint-disable-next-line unicorn/no-array-reverse -- in place, because the array is large
 	return bytes.reverse();
 }
 
 export function bytesToBigInt(bytes: Uint8Array): bigint {
-	// Not bytes.slice(): that of a Buffer shares its memory, so reversing it would change the argument.
-	// oxlint-disable-next-line unicorn/no-array-reverse -- of a copy
+	// Copies first. bytes.slice() would not do: for a Buffer it shares the memory.
+	// oxlint-disable-next-line unicorn/no-array-reverse -- reverses a copy
 	return bytes.length === 0 ? 0n : BigInt(`0x${toHex(new Uint8Array(bytes).reverse())}`);
 }
 
-/** Returns bytes * 2^bits mod 2^exponent - 1 in new memory, for 0 <= bits < exponent. Both have ceil(exponent / 8) bytes, little-endian. */
+/** Returns a copy with its `exponent` bits rotated left by `bits`, where 0 <= bits < exponent. That multiplies the residue by 2^bits. */
 export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): Uint8Array<ArrayBuffer> {
 	const rotated = new Uint8Array(bytes.length);
-	// A rotation: the upper bits move to the bottom, the others follow.
+	// The upper bits move to the bottom, and the others follow.
 	copyBits(bytes, exponent - bits, rotated, 0);
 	copyBits(bytes, 0, rotated, bits);
 	const used = exponent % 8;
@@ -73,12 +74,12 @@ export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): 
 /** Copies bits from position `from` of the source to position `to` of the target, until one of them ends. The target's bits must be 0. */
 function copyBits(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
 	// The position in the source of the lowest bit of the target's current byte. It may be before the start or after the end.
-	let place = from - (to & 7);
-	for (let i = to >> 3; i < target.length; i++, place += 8) {
-		const at = place >> 3;
-		if (at >= source.length) return;
-		const low = source[at] ?? 0;
-		const high = source[at + 1] ?? 0;
-		target[i]! |= ((low | (high << 8)) >> (place & 7)) & 255;
+	let position = from - (to & 7);
+	for (let i = to >> 3; i < target.length; i++, position += 8) {
+		const index = position >> 3;
+		if (index >= source.length) return;
+		const low = source[index] ?? 0;
+		const high = source[index + 1] ?? 0;
+		target[i]! |= ((low | (high << 8)) >> (position & 7)) & 255;
 	}
 }

@@ -1,12 +1,12 @@
-// Finds out what a compute process can do on its machine: which kernels pass the self-check, whether small exponents can be tested side by side,
-// which transform shapes were measured as the fastest, and how long the work takes.
+// Sets up what a compute process needs for its work on this machine: the kernels (implementations of squaring) that it may use, the stored speed
+// measurements, and the objects that square, factor and estimate times. The more processes have crashed before, the fewer features it uses.
 import type { KernelReport } from "../engine.ts";
 import { Factoring } from "../factoring/factoring.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { CostModel } from "../host/cost-model.ts";
-import { CAUTION } from "../host/flags.ts";
+import { CRASH_LIMITS } from "../host/flags.ts";
 import { findKernels, laneKernel } from "../squaring/kernels.ts";
-import { lanesOf } from "../kernel/variants.ts";
+import { type LaneKernelName, lanesOf } from "../kernel/variants.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
 import { PlanFile } from "../squaring/plan.ts";
@@ -17,40 +17,42 @@ import type { ComputeSettings } from "./messages.ts";
 
 export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
-/** Rejects with EngineError if no kernel was built, or if the named one cannot be used. For `caution` in the settings, see CAUTION. */
+/** Rejects with EngineError if the user chose a kernel that cannot be used here. */
 export async function findCapabilities(settings: ComputeSettings, onLog: (line: string) => void) {
-	const { threads, workers, dataDir, kernel: choice, caution, memoryBytes } = settings;
-	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
-	const isNative = caution < CAUTION.noNative && (choice === "auto" || choice === "native");
-	const loadKernel = () => loadFactorKernel({ native: isNative, fused: caution < CAUTION.plainKernel });
-	const factoring = new Factoring({ dataDir, loadKernel, costs, onFault: onLog });
+	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes } = settings;
+	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
+	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
-	const kernel = laneKernel({ native: caution < CAUTION.noNative });
-	const count = lanesOf(kernel);
-	const shapeOf = (length: number) => defaultShape(length, kernel);
-	const lanes = {
-		count,
-		/** Checks the kernel for a transform length before its first use. */
-		canTrust: (length: number) => kernels.passesCheck(kernel, shapeOf(length)),
-		/** If there are fewer exponents than lanes, the last one fills the remaining lanes. */
-		createSquarer: (exponents: readonly number[]) => {
-			const exponentOfEachLane = Array.from({ length: count }, (_, i) => exponents[i] ?? exponents.at(-1) ?? 0);
-			const length = Math.max(...exponents.map((exponent) => lengthFor(exponent)));
-			return new LaneSquarer({ exponents: exponentOfEachLane, shape: shapeOf(length), kernel });
-		},
-	};
-	const { first } = kernels;
-	// With a named kernel, the measured plans are not saved, because they say nothing about the other kernels.
+	// Measurements of a kernel that the user chose are not stored, because they say nothing about the other kernels.
 	const isNamed = choice !== "auto";
-	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: first });
+	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: kernels.first });
 	await plans.read();
 	const squarers = new SquarerSource({ threads, kernels, isNamed, memoryBytes, plans, onRefused: onLog });
-	const report: KernelReport = { kernels: first === undefined ? ["bigint"] : kernels.usable, refused: kernels.refused };
-	return { report, squarers, factoring, costs, lanes: caution < CAUTION.plainKernel ? lanes : undefined };
+	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
+	const loadKernel = () => loadFactorKernel({ native: allowsNative && (choice === "auto" || choice === "native"), fused: allowsFused });
+	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
+	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels) : undefined;
+	const report: KernelReport = { kernels: kernels.first === undefined ? ["bigint"] : kernels.usable, refused: kernels.refused };
+	return { report, squarers, factoring, costs, lanes };
 }
 
-/** Returns the kernels that pass the self-check. After a crash with a named kernel, all kernels are considered. */
-function trustedKernels({ kernel: choice, caution }: ComputeSettings): TrustedKernels {
-	if (caution >= CAUTION.plainKernel) return new TrustedKernels(caution >= CAUTION.reference ? [] : ["wasm-128"]);
-	return chosenFirst(caution > 0 ? "auto" : choice, findKernels({ native: caution < CAUTION.noNative }));
+/** What is needed to test several small exponents side by side, one in each SIMD lane. */
+function laneSupport(kernel: LaneKernelName, kernels: TrustedKernels) {
+	const count = lanesOf(kernel);
+	return {
+		count,
+		passesCheck: (length: number) => kernels.passesCheck(kernel, defaultShape(length, kernel)),
+		createSquarer: (exponents: readonly number[]) => {
+			// If there are fewer exponents than lanes, the last one fills the remaining lanes.
+			const padded = Array.from({ length: count }, (_, i) => exponents[i] ?? exponents.at(-1)!);
+			const length = Math.max(...exponents.map((exponent) => lengthFor(exponent)));
+			return new LaneSquarer({ exponents: padded, shape: defaultShape(length, kernel), kernel });
+		},
+	};
+}
+
+/** Returns the kernels that this process may use. After a crash, the user's choice of kernel is ignored. */
+function trustedKernels({ kernel: choice, crashCount }: ComputeSettings): TrustedKernels {
+	if (crashCount >= CRASH_LIMITS.fusedMultiplyAdd) return new TrustedKernels(crashCount >= CRASH_LIMITS.transform ? [] : ["wasm-128"]);
+	return chosenFirst(crashCount > 0 ? "auto" : choice, findKernels({ native: crashCount < CRASH_LIMITS.machineCode }));
 }

@@ -1,20 +1,22 @@
-// The main module of a compute process. It receives orders over IPC and works on them at a low priority. When the channel to its parent closes, it
-// saves its work and ends. Only an EngineError is reported as a failed order; any other error is a bug and ends the process with a stack trace.
+// The entry point of a compute process, a child process that tests and factors numbers for the engine's pool (create-engine.ts). It receives orders
+// over IPC and runs them at a low priority. When the channel to its parent closes, it saves its work and exits. Only an EngineError is reported as a
+// failed order; any other error is a bug and crashes the process.
 import { EngineError } from "../engine.ts";
-import { cpuSeconds, takePriority } from "../host/machine.ts";
+import { cpuSeconds, trySetPriority } from "../host/machine.ts";
 import { removeOldSaves } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
-import { OrderRunner } from "./order-runner.ts";
+import { createOrderRunner, type OrderRunner } from "./order-runner.ts";
 import { Tasks } from "./tasks.ts";
 
-const PAUSE_EVERY_MS = 50;
-const LONGEST_PAUSE_MS = 1_000;
+const THROTTLE_INTERVAL_MS = 50;
+const MAX_THROTTLE_PAUSE_MS = 1_000;
 
 const tasks = new Tasks();
 let runner: Promise<OrderRunner> | undefined;
-let work: Promise<void> | undefined;
+/** Set while orders are being worked on. */
+let running: Promise<void> | undefined;
 let isClosing = false;
 
 process.on("message", onOrder);
@@ -32,7 +34,7 @@ function onOrder(order: Order): void {
 	switch (order.type) {
 		case "start":
 			runner = createRunner(order.settings);
-			// The first order reports a rejection.
+			// A rejection is handled later, in runOrders().
 			runner.catch(() => {});
 			return;
 		case "abort":
@@ -40,52 +42,52 @@ function onOrder(order: Order): void {
 		default: {
 			const { id, ...workOrder } = order;
 			tasks.add(id, workOrder);
-			// A rejection is a bug. It is not caught, and ends the process.
-			work ??= runOrders();
+			// Deliberately not caught: a rejection is a bug and must crash the process.
+			running ??= runOrders();
 		}
 	}
 }
 
-/** Runs at the normal priority: at the lowest one, these milliseconds would become seconds while many nodes start at once. */
+/** Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds when many nodes start at once. */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldSaves(testsFolder(settings.dataDir));
 	const capabilities = await findCapabilities(settings, (line) => send({ type: "log", line }));
-	takePriority(settings.nice);
-	if (settings.throttle < 100) pauseRegularly(settings);
+	trySetPriority(settings.nice);
+	if (settings.throttle < 100) startThrottling(settings);
 	send({ type: "ready", ...capabilities.report });
-	return new OrderRunner(settings, capabilities, tasks, send);
+	return createOrderRunner(settings, capabilities, tasks, send);
 }
 
 /** Implements the option `throttle`: blocks this thread for a part of the time to keep the processor cool. Messages wait meanwhile. */
-function pauseRegularly({ throttle, threads }: ComputeSettings): void {
+function startThrottling({ throttle, threads }: ComputeSettings): void {
 	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
-	let spent = cpuSeconds();
+	let lastCpuSeconds = cpuSeconds();
 	setInterval(() => {
-		const workedMs = (1_000 * (cpuSeconds() - spent)) / threads;
-		Atomics.wait(neverNotified, 0, 0, Math.min(workedMs * (100 / throttle - 1), LONGEST_PAUSE_MS));
-		spent = cpuSeconds();
-	}, PAUSE_EVERY_MS).unref();
+		const workedMs = (1_000 * (cpuSeconds() - lastCpuSeconds)) / threads;
+		Atomics.wait(neverNotified, 0, 0, Math.min(workedMs * (100 / throttle - 1), MAX_THROTTLE_PAUSE_MS));
+		lastCpuSeconds = cpuSeconds();
+	}, THROTTLE_INTERVAL_MS).unref();
 }
 
 function abort(id: number): void {
 	const state = tasks.abort(id);
 	if (state === "dropped") send({ type: "aborted", id });
-	// The caller waits for the save, which could take long on a busy machine at the lowest priority.
-	if (state === "aborting") takePriority(0);
+	// The caller is waiting for the save, which could take long at the lowest priority on a busy machine.
+	if (state === "aborting") trySetPriority(0);
 }
 
 async function runOrders(): Promise<void> {
 	if (runner === undefined) throw new Error("work was ordered before the start");
-	const ready = await runner.catch(failOrders);
-	await ready?.run();
-	work = undefined;
+	const run = await runner.catch(failOrders);
+	await run?.();
+	running = undefined;
 	if (isClosing) disconnect();
 }
 
-/** The kernels are missing: reports this as the result of every order. */
+/** Start-up failed, for example because the chosen kernel cannot be used here. Fails every waiting order with that error. */
 function failOrders(error: unknown): undefined {
 	if (!(error instanceof EngineError)) throw error;
-	for (const task of tasks.in("waiting")) {
+	for (const task of tasks.inState("waiting")) {
 		tasks.remove(task);
 		send({ type: "failed", id: task.id, reason: error.message });
 	}
@@ -97,12 +99,12 @@ function send(report: Report): void {
 	if (process.connected) process.send?.(report, undefined, undefined, () => {});
 }
 
-/** Aborts the running work, which saves its state first. With its channel closed and no work left, the process then ends by itself. */
+/** Aborts the running work, which saves its state first. The process exits once the work has stopped and the channel is closed. */
 function close(): void {
 	isClosing = true;
-	takePriority(0);
+	trySetPriority(0);
 	tasks.close();
-	if (work === undefined) disconnect();
+	if (running === undefined) disconnect();
 }
 
 /** Closes the channel to the parent, which is the only thing that keeps an idle process alive. */

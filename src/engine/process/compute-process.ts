@@ -1,5 +1,5 @@
-// Starts a compute process and represents it in the parent. It sends orders, and passes on each report and the end of the process exactly once. It never
-// blocks, and it does not throw if the process fails.
+// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child, and passes the child's reports
+// and its exit to a listener. It never blocks, and never throws because the child failed.
 import { type ChildProcess, fork } from "node:child_process";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
@@ -7,17 +7,17 @@ import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
- * A process that has not saved its work after this time is considered hung and killed. A save takes 0.2 s of processor time, but only root may
- * raise a priority again: at the lowest priority, next to ten busy processes, one took seven minutes.
+ * A process that has not saved its work this long after being asked to is considered hung, and is killed. A save takes only 0.2 s of processor time,
+ * but at the lowest priority, next to ten busy processes, one took seven minutes. Only root can raise the priority again.
  */
 const GRACE_SECONDS = 1_800;
 /** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */
-const SIGNALS_FROM_OUTSIDE: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP"];
+const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP"];
 
 interface ComputeProcessListener {
 	onReport(report: Report): void;
-	/** how: the exit code or signal, for messages. isCrash: nobody stopped the process from outside, so its kernels may be faulty. */
-	onEnd(how: string, isCrash: boolean): void;
+	/** `reason` is the exit code or signal, for messages. `isCrash` means that the process failed on its own instead of being stopped. */
+	onEnd(reason: string, isCrash: boolean): void;
 }
 
 export class ComputeProcess {
@@ -25,28 +25,28 @@ export class ComputeProcess {
 	readonly #ended: Promise<void>;
 
 	constructor(settings: ComputeSettings, listener: ComputeProcessListener) {
-		this.#child = start(flagsFor(settings.caution));
+		this.#child = start(flagsFor(settings.crashCount));
 		this.send({ type: "start", settings });
 		this.#child.on("message", (report: Report) => listener.onReport(report));
 		if (this.#child.stderr !== null)
 			createInterface({ input: this.#child.stderr }).on("line", (line) => listener.onReport({ type: "log", line }));
 		const { promise, resolve } = Promise.withResolvers<void>();
 		this.#ended = promise;
-		const end = (how: string, isCrash: boolean): void => {
+		const end = (reason: string, isCrash: boolean): void => {
 			resolve();
-			listener.onEnd(how, isCrash);
+			listener.onEnd(reason, isCrash);
 		};
 		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
 		this.#child.on("error", (error) => {
 			if (this.#child.pid === undefined) end(error.message, true);
 		});
 		this.#child.on("exit", (code, signal) => {
-			end(signal ?? `exit code ${code}`, code !== 0 && !SIGNALS_FROM_OUTSIDE.includes(signal));
+			end(signal ?? `exit code ${code}`, code !== 0 && !EXTERNAL_SIGNALS.includes(signal));
 		});
 	}
 
 	send(order: Order): void {
-		// If the process has ended, the listener is informed by onEnd().
+		// Send errors are ignored: they mean that the process has exited, which onEnd() reports.
 		if (this.#child.connected) this.#child.send(order, () => {});
 	}
 
@@ -55,16 +55,15 @@ export class ComputeProcess {
 	}
 
 	/**
-	 * Kills the process if it has not done what was asked after GRACE_SECONDS. Time during which this process was suspended does not count, because the
-	 * other processes were usually suspended too. Messages that arrived meanwhile are read before the process is killed. Returns a function that cancels
-	 * the timer.
+	 * Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts timer ticks instead of reading the clock, so that
+	 * time during which the machine was suspended does not count.
 	 */
 	killIfHung(): () => void {
-		let left = GRACE_SECONDS;
-		const ticking = setInterval(() => {
-			if (--left === 0) this.kill();
+		let secondsLeft = GRACE_SECONDS;
+		const timer = setInterval(() => {
+			if (--secondsLeft === 0) this.kill();
 		}, 1_000);
-		return () => clearInterval(ticking);
+		return () => clearInterval(timer);
 	}
 
 	/** Lets the process save its work, and waits until it has ended. */
@@ -80,12 +79,12 @@ export class ComputeProcess {
 const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
 
 /**
- * On Windows the process is detached, because a console that is closed ends its processes one after another, and the end of the parent would kill
- * this process at once. A detached process saves its work when its channel closes, as on other systems.
+ * On Windows the child is detached. Otherwise closing the console would end the parent, which would kill the child at once. A detached child notices
+ * that its IPC channel has closed and saves its work, as on other systems.
  */
 function start(flags: readonly string[]): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
-	// compileKernel() explains why this flag is an argument of the main module.
+	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.
 	const isArgument = (flag: string): boolean => flag === REVECTORIZE_FLAG;
 	return fork(main, flags.filter(isArgument), {
 		execArgv: flags.filter((flag) => !isArgument(flag)),

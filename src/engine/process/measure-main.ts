@@ -1,20 +1,21 @@
-// The main module of a process started by bench() or torture() (measure.ts). It receives one order, sends rows of results, and ends. It also ends
-// with its parent.
+// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back rows of results, and exits. It
+// also exits if its parent does.
 import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { measureNsPerK } from "../factoring/trial-factoring.ts";
-import { takePriority } from "../host/machine.ts";
+import { trySetPriority } from "../host/machine.ts";
 import type { KernelName } from "../kernel/variants.ts";
 import type { KernelChoice } from "../limits.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import { availableKernels, findKernels } from "../squaring/kernels.ts";
-import { largestExponent, nextLength } from "../squaring/lengths.ts";
+import { largestExponent } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
 import { chosenFirst } from "../squaring/self-check.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
 import { tune } from "../squaring/tune.ts";
+import { LENGTHS } from "../transform/shape.ts";
 import type { BenchOrder, TortureOrder } from "./messages.ts";
 
 process.once("message", (order: BenchOrder | TortureOrder) => void answer(order));
@@ -37,6 +38,7 @@ function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<K
 	const factorKernel = loadFactorKernel({ native: choice === "auto" || choice === "native" });
 	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
 		const { length, kernel, msPerIteration } = tune(exponent, { threads, kernels: report.kernels });
+		// The candidates are 2kp + 1, so that range contains 2^64 / p values of k.
 		const factoringSeconds = (measureNsPerK(factorKernel, exponent, FACTOR_BITS) * 2 ** (FACTOR_BITS - 2)) / exponent / 1e9;
 		yield { exponent, length, kernel, threads, msPerIteration, factoringSeconds };
 	}
@@ -54,44 +56,33 @@ function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: re
 	}
 }
 
-/** The tested lengths: from a transform that fits into the first-level cache to the one for the largest known prime. */
-const SHORTEST = 1_024;
-const LONGEST = 7.5 * 2 ** 20;
+/** The transform lengths that torture() tests: from one that fits into the first-level cache to the one for the largest known prime. */
+const MIN_LENGTH = 1_024;
+const MAX_LENGTH = 7.5 * 2 ** 20;
 /** Each row takes about one second on a common machine. */
 const ROW_NS = 1e9;
-const NS_A_WORD = 3;
-/** The words are almost as full as in a real test. The margin ensures that a large rounding error can only be a hardware error. */
-const FILLED = 0.995;
-/** Distance between successive rows. It is coprime to their number, so all get their turn, and short runs already cover all sizes. */
+const NS_PER_WORD = 3;
+/** The exponent is slightly below the maximum for the length. With this margin, a large rounding error can only be a hardware error. */
+const EXPONENT_SHARE = 0.995;
+/** Rows are visited in steps of this size. It is coprime to their number, so every row gets its turn, and even a short run covers all sizes. */
 const STRIDE = 61;
 
 async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {
-	takePriority(nice);
-	const all: number[] = [];
-	for (let length = SHORTEST; length <= LONGEST; length = nextLength(length)) all.push(length);
-	const rows = availableKernels().flatMap((kernel) => all.map((length) => ({ kernel, length })));
+	trySetPriority(nice);
+	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
+	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
 	const started = performance.now();
-	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) {
-		const next = rows[(i * STRIDE) % rows.length];
-		if (next === undefined) throw new RangeError("no kernel to test");
-		yield test(next);
-	}
+	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) yield testRow(rows[(i * STRIDE) % rows.length]!);
 }
 
-async function test({ kernel, length }: { readonly kernel: KernelName; readonly length: number }): Promise<TortureRow> {
-	const exponent = Math.floor(largestExponent(length, kernel) * FILLED);
-	const squarings = Math.ceil(ROW_NS / NS_A_WORD / length);
+/** Runs the start of a PRP test, whose error check detects practically every wrong result. */
+async function testRow({ kernel, length }: { readonly kernel: KernelName; readonly length: number }): Promise<TortureRow> {
+	const exponent = Math.floor(largestExponent(length, kernel) * EXPONENT_SHARE);
+	const squarings = Math.ceil(ROW_NS / NS_PER_WORD / length);
 	const create = (): Squarer => new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 });
 	const sequence = new ProbablePrime({ squarer: create(), iterations: squarings });
-	const { history } = await runSequence(sequence, {
-		signal: new AbortController().signal,
-		saveEveryMs: Number.POSITIVE_INFINITY,
-		// Repeats the work with new tables. Another kernel or length would belong to another row.
-		squarers: { safer: create },
-		onProgress: () => {},
-		onSquarings: () => {},
-		onError: () => {},
-	});
+	// After an error, retry with fresh tables but the same kernel and length, since those are what this row tests.
+	const { history } = await runSequence(sequence, { squarers: { safer: create } });
 	sequence.squarer.close();
 	return { kernel, length, exponent, squarings, roundOff: history.roundOff, errors: history.errors };
 }

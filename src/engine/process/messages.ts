@@ -1,4 +1,5 @@
-// The messages between the pool and a compute process. They are small, because residues never leave the process.
+// The IPC messages between the engine and its child processes. The parent sends orders, and the child answers with reports. All messages are small,
+// because the numbers under test never leave the child.
 import type * as engine from "../engine.ts";
 import type { FactorOrder } from "../factoring/factor-search.ts";
 import type { KernelChoice } from "../limits.ts";
@@ -14,7 +15,7 @@ export type Order =
 	/** The first message, before any work. */
 	| { readonly type: "start"; readonly settings: ComputeSettings }
 	| ({ readonly id: number } & WorkOrder)
-	/** Saves and ends this piece of work. */
+	/** Asks the process to save this order's state and stop working on it. */
 	| { readonly type: "abort"; readonly id: number };
 
 export type WorkResult = engine.TestResult | engine.FactorResult | engine.ProofVerdict | engine.Certificate;
@@ -28,28 +29,28 @@ export type Report =
 	| { readonly type: "spent"; readonly squarings: number; readonly cpuSeconds: number }
 	| { readonly type: "result"; readonly id: number; readonly result: WorkResult }
 	| { readonly type: "aborted"; readonly id: number }
-	/** The machine cannot do this work. More serious errors end the process. */
+	/** This machine cannot do the order. Any other error is a bug and crashes the process. */
 	| { readonly type: "failed"; readonly id: number; readonly reason: string }
 	| { readonly type: "log"; readonly line: string };
 
 /** Settings for all work of a compute process: the engine's options with their defaults. */
 export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "threads" | "workers" | "nice" | "throttle" | "kernel">> {
 	readonly dataDir: string | null;
-	readonly saveEveryMs: number;
+	readonly saveIntervalMs: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;
-	/** 0 allows the fastest kernels. Each crash raises the value by one, until only BigInt is left (see host/flags.ts). */
-	readonly caution: number;
+	/** How many compute processes have crashed so far. Each crash disables one risky feature (see CRASH_LIMITS in host/flags.ts). */
+	readonly crashCount: number;
 }
 
-/** The only message to a process that runs bench(). The answers are a report of the kernels and a row for each exponent. */
+/** The only message that bench() (measure.ts) sends. The answers are a KernelReport and then a BenchRow for each exponent. */
 export interface BenchOrder {
 	readonly exponents: readonly number[];
 	readonly threads: number;
 	readonly kernel: KernelChoice;
 }
 
-/** The only message to a process that runs torture(). The answers are rows, for the given number of seconds. */
+/** The only message that torture() (measure.ts) sends. The process answers with TortureRows for the given number of seconds. */
 export interface TortureOrder {
 	/** Index of this process among `workers` processes that share the work. */
 	readonly worker: number;

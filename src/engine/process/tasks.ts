@@ -1,13 +1,13 @@
-// The orders that a compute process has received and not finished yet. Each can be aborted separately.
+// The orders that a compute process has received from its parent and not finished yet. Each can be aborted separately.
 import type { WorkOrder } from "./messages.ts";
 
 export interface Task<Order extends WorkOrder = WorkOrder> {
 	readonly id: number;
 	readonly order: Order;
 	readonly abort: AbortController;
-	/** "grouping": no factor was found, and the test waits for others that can be tested side by side with it. */
+	/** "grouping": factoring found nothing, and this small test now waits for others to run side by side with it (see lane-groups.ts). */
 	state: "waiting" | "grouping" | "running";
-	/** Words of the transform. This is set in the state "grouping". */
+	/** The length of the Fourier transform that the test needs. It is set on entering the state "grouping". */
 	transformLength: number;
 }
 
@@ -20,7 +20,7 @@ export class Tasks {
 	}
 
 	/** Returns the tasks in this state, in the order of their arrival. After close() there are none. */
-	in(state: Task["state"]): readonly Task[] {
+	inState(state: Task["state"]): readonly Task[] {
 		return this.#closed ? [] : [...this.#tasks.values()].filter((task) => task.state === state);
 	}
 

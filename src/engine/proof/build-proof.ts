@@ -1,5 +1,13 @@
-// Builds the proof of a PRP test by Pietrzak's method (K. Pietrzak, Simple verifiable delay functions, 2018) in version 2 of GIMPS's format.
-// docs/ENGINE.md shows the middle residues of a small proof.
+// Builds the proof that a probable-prime test did its squarings correctly, by Pietrzak's method (K. Pietrzak, Simple verifiable delay functions,
+// 2018), in version 2 of GIMPS's file format.
+//
+// The claim is that T squarings lead from A to B. The prover supplies the "middle" M, the value after T / 2 squarings. With a pseudo-random
+// "challenge" h, the two halves merge into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. This is repeated `power` times.
+// The later middles need no new squarings, because they are products of values ("residues") that the test stored. With x[f] for the residue after the
+// fraction f of the test:
+//     M(0) = x[1/2]
+//     M(1) = x[1/4]^h(0) * x[3/4]
+//     M(2) = (x[1/8]^h(1) * x[3/8])^h(0) * (x[5/8]^h(1) * x[7/8])
 import type { Pause } from "../host/thread-task.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 import { loadPower } from "./powers.ts";
@@ -23,21 +31,21 @@ export async function* buildProof({ power, residue, squarer, pause }: ProofSourc
 	const challenges: bigint[] = [];
 
 	/**
-	 * Combines 2^levels residues into one: the combined lower half, raised to the challenge of its level, times the combined upper half. The residues
-	 * of middle M(j) are those at the odd multiples of 1 / 2^(j+1) of the test. first: index of the first of them.
+	 * Computes the next middle, or one bracket of it, from 2^levels residues: (lower half)^challenge * (upper half). The middle M(j) uses the residues
+	 * at the odd multiples of 1 / 2^(j+1), and `first` is an index into these.
 	 */
-	const combined = async (first: number, levels: number): Promise<Digits> => {
-		const distance = 2 ** (power - challenges.length);
-		if (levels === 0) return squarer.digitsOf(await residue(distance / 2 + first * distance));
-		const lower = await combined(first, levels - 1);
-		const upper = await combined(first + 2 ** (levels - 1), levels - 1);
+	const combine = async (first: number, levels: number): Promise<Digits> => {
+		const spacing = 2 ** (power - challenges.length);
+		if (levels === 0) return squarer.digitsOf(await residue(spacing / 2 + first * spacing));
+		const lower = await combine(first, levels - 1);
+		const upper = await combine(first + 2 ** (levels - 1), levels - 1);
 		await loadPower(squarer, lower, challenges.at(-levels), pause);
 		squarer.multiply(upper);
 		return squarer.save();
 	};
 
 	for (let level = 0; level < power; level++) {
-		squarer.restore(await combined(0, level));
+		squarer.restore(await combine(0, level));
 		const middle = squarer.readBytes();
 		yield middle;
 		challenges.push(challenge.next(middle));

@@ -1,13 +1,14 @@
-// Raises a residue to a power by square-and-multiply.
+// Modular exponentiation by square-and-multiply, for building and verifying proofs. It pauses regularly, because the numbers may have millions of
+// bits.
 import type { Pause } from "../host/thread-task.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 
 /** Number of the squarer's slots that loadPower() uses. */
 export const POWER_SLOTS = 1;
-/** Bits squared between two turns of the event loop. This takes about 30 ms. */
+/** There is a pause whenever this many bits have been squared in total, which takes about 30 ms. */
 const STEP_BITS = 2e8;
 
-/** Leaves base^exponent in the squarer. */
+/** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */
 export async function loadPower(squarer: Squarer, base: Digits, exponent: bigint, pause: Pause): Promise<void> {
 	const step = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
 	squarer.restore(base);

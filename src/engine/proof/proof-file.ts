@@ -1,23 +1,22 @@
-// Reads and writes proof files in version 2 of GIMPS's format: a header of five lines, the final residue B, and the middle residues. A file may
-// contain several successive proofs ("POWER=7x2"). It is read in pieces, and only if its length matches its header, so that a malicious file cannot
-// use much memory.
+// The file format for proofs of probable-prime tests: version 2 of GIMPS's format. After a text header come the test's final value B and `power`
+// "middle" values (see build-proof.ts), all of them "residues" modulo the tested number. A file may hold several proofs for successive parts of a
+// test: "POWER=7x2" means power 7 and multiplicity 2. A file is untrusted, so it is read in pieces, and only if its length matches its header.
 import { createHash } from "node:crypto";
-import { type FileHandle } from "node:fs/promises";
 import { EngineError } from "../engine.ts";
 import { bytesToBigInt } from "../integers/residue-bytes.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { open } from "../../platform/retrying-files.ts";
-import { ProofFault, ProvedNumber } from "./proved-number.ts";
+import { InvalidProofError, ProvedNumber } from "./proved-number.ts";
 
 export const PROOF_VERSION = 2;
-/** The length of the challenges in proofs of our own. */
+/** The size of the challenges in the proofs that this program writes. */
 const HASH_SIZE_BITS = 64;
-const HEADER_BYTES = 4_096;
-const LARGEST_POWER = 16;
-const LARGEST_MULTIPLICITY = 64;
-const LARGEST_BASE = 2 ** 31;
+const MAX_HEADER_BYTES = 4_096;
+const MAX_POWER = 16;
+const MAX_MULTIPLICITY = 64;
+const MAX_BASE = 2 ** 31;
 
-interface ProofHeader {
+export interface ProofHeader {
 	readonly hashSize: number;
 	readonly power: number;
 	readonly multiplicity: number;
@@ -31,73 +30,72 @@ export function encodeHeader(power: number, number: string): string {
 
 const HEADER = /^PRP PROOF\nVERSION=(\d+)\nHASHSIZE=(\d+)\nPOWER=(\d+)(?:x(\d+))?\n(?:BASE=(\d+)\n)?NUMBER=([^\n]*)\n/;
 
-/** Reads the header from the first bytes of a file. Throws ProofFault. */
+/** Reads the header from the first bytes of a file. Throws InvalidProofError. */
 function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readonly bytes: number } {
 	const text = beginning.toString("latin1");
-	if (!text.startsWith("PRP PROOF\n")) throw new ProofFault("it is not a PRP proof");
+	if (!text.startsWith("PRP PROOF\n")) throw new InvalidProofError("it is not a PRP proof");
 	const match = HEADER.exec(text);
-	if (match === null) throw new ProofFault("its header is incomplete or unknown");
+	if (match === null) throw new InvalidProofError("its header is incomplete or unknown");
 	const [whole, version, hashSize, power, multiplicity = 1, base = 3, number = ""] = match;
-	if (Number(version) !== PROOF_VERSION) throw new ProofFault(`it is not of version ${PROOF_VERSION}`);
+	if (Number(version) !== PROOF_VERSION) throw new InvalidProofError(`it is not of version ${PROOF_VERSION}`);
 	const header: ProofHeader = {
-		hashSize: within(hashSize, "HASHSIZE", 32, 64),
-		power: within(power, "POWER", 1, LARGEST_POWER),
-		multiplicity: within(multiplicity, "POWER", 1, LARGEST_MULTIPLICITY),
-		base: within(base, "BASE", 2, LARGEST_BASE),
+		hashSize: parseInRange(hashSize, "HASHSIZE", 32, 64),
+		power: parseInRange(power, "POWER", 1, MAX_POWER),
+		multiplicity: parseInRange(multiplicity, "POWER", 1, MAX_MULTIPLICITY),
+		base: parseInRange(base, "BASE", 2, MAX_BASE),
 		number: new ProvedNumber(number),
 	};
-	if (header.hashSize % 8 !== 0) throw new ProofFault("its HASHSIZE is not a whole number of bytes");
-	if (header.number.n < header.multiplicity * 2 ** header.power) throw new ProofFault("its power is too large for its exponent");
+	if (header.hashSize % 8 !== 0) throw new InvalidProofError("its HASHSIZE is not a whole number of bytes");
+	if (header.number.n < header.multiplicity * 2 ** header.power) throw new InvalidProofError("its power is too large for its exponent");
 	return { header, bytes: whole.length };
 }
 
-function within(text: string | number | undefined, name: string, least: number, most: number): number {
+function parseInRange(text: string | number | undefined, name: string, min: number, max: number): number {
 	const value = Number(text);
-	if (!(value >= least && value <= most)) throw new ProofFault(`its ${name} is not within ${least} and ${most}`);
+	if (!(value >= min && value <= max)) throw new InvalidProofError(`its ${name} is not within ${min} and ${max}`);
 	return value;
 }
 
 export type ProofFile = Awaited<ReturnType<typeof openProof>>;
 
-/** Rejects with ProofFault if the file is not a proof, and with EngineError if the system cannot read it. */
+/** Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system cannot read it. */
 export async function openProof(path: string) {
-	let file: FileHandle | undefined;
+	const explain = (error: unknown): unknown => (isSystemError(error) ? new EngineError(explainFileError(error, path)) : error);
+	const file = await open(path, "r").catch((error: unknown) => Promise.reject(explain(error)));
 	try {
-		const opened = await open(path, "r");
-		file = opened;
-		const stats = await opened.stat();
-		if (!stats.isFile()) throw new ProofFault("it is not a file");
+		const stats = await file.stat();
+		if (!stats.isFile()) throw new InvalidProofError("it is not a file");
 		const read = async (length: number, position: number): Promise<Buffer> => {
-			const { buffer, bytesRead } = await opened.read(Buffer.alloc(length), 0, length, position);
+			const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
 			return buffer.subarray(0, bytesRead);
 		};
-		const { header, bytes: start } = decodeHeader(await read(HEADER_BYTES, 0));
+		const { header, bytes: start } = decodeHeader(await read(MAX_HEADER_BYTES, 0));
 		const { power, multiplicity, number } = header;
 		const bytes = number.residueBytes;
 		const expected = start + multiplicity * (power + 1) * bytes;
-		if (stats.size !== expected) throw new ProofFault(`it has ${stats.size} bytes, not the ${expected} of its header`);
+		if (stats.size !== expected) throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
 		/** Returns a residue of one of the proofs in the file: B at index 0, then the middle residues. */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
-			const found = await read(bytes, start + (proof * (power + 1) + index) * bytes);
-			if (found.length !== bytes) throw new ProofFault("it was cut while it was read");
-			const value = bytesToBigInt(found);
+			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
+			if (content.length !== bytes) throw new InvalidProofError("it was cut while it was read");
+			const value = bytesToBigInt(content);
 			// A residue of zero would satisfy every equation.
-			if (value === 0n || value >= number.modulus) throw new ProofFault("it contains a value that is not a residue of its number");
-			return found;
+			if (value === 0n || value >= number.modulus) throw new InvalidProofError("it contains a value that is not a residue of its number");
+			return content;
 		};
-		return { header, residue, [Symbol.asyncDispose]: () => opened.close() };
+		return { header, residue, [Symbol.asyncDispose]: () => file.close() };
 	} catch (error) {
-		await file?.close();
-		throw isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
+		await file.close();
+		throw explain(error);
 	}
 }
 
-/** The challenges of a proof: hashes of everything before them, so that the prover cannot choose them (Fiat-Shamir heuristic). */
+/** Generates the proof's "random" challenges. Each is a hash of everything before it, so the prover cannot choose it (the Fiat-Shamir heuristic). */
 export class Challenge {
 	#hash: Buffer;
 	readonly #bytes: number;
 
-	/** final: the bytes of B. */
+	/** `final` is B. */
 	constructor(final: Uint8Array, hashSizeBits = HASH_SIZE_BITS) {
 		this.#hash = createHash("sha3-256").update(final).digest();
 		this.#bytes = hashSizeBits / 8;
@@ -106,6 +104,6 @@ export class Challenge {
 	/** Returns the challenge that belongs to the next middle residue. */
 	next(middle: Uint8Array): bigint {
 		this.#hash = createHash("sha3-256").update(this.#hash).update(middle).digest();
-		return BigInt(`0x${Buffer.from(this.#hash.subarray(0, this.#bytes).toReversed()).toString("hex")}`);
+		return bytesToBigInt(this.#hash.subarray(0, this.#bytes));
 	}
 }

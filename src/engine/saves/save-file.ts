@@ -1,5 +1,6 @@
-// The format of save files, from which a test can be resumed: a line with the format's name, a line of JSON, the residues, and a SHA-256 of everything
-// before it. A file that is truncated, changed or of another version is rejected as a whole.
+// The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1 can be resumed. It has a line with the format's
+// name, a line of JSON, some residues (values of the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated, changed
+// or of another version is rejected as a whole. docs/ENGINE.md has an example.
 import { createHash } from "node:crypto";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
@@ -23,40 +24,41 @@ export interface SequenceState {
 	readonly current: Point;
 	/** The last point that passed a check, or the start. */
 	readonly verified: Point;
-	/** Only for PRP. */
+	/** Only for probable-prime tests (PRP). */
 	readonly gerbicz?: GerbiczState | undefined;
-	/** Only in the P-1 saves of earlier versions: how the second stage paired primes, and from which prime on. Their iterations are products. */
+	/** Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives `doneUpTo` from it. */
 	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
 	/** Only for the second stage of P-1: all primes up to this one are done. */
 	readonly doneUpTo?: number | undefined;
 }
 
-/** A residue of the sequence. Its value is residue * 2^-shift. */
+/** The value of the sequence at one iteration, with its bits rotated left by `shift`. */
 export interface Point {
 	readonly iteration: number;
-	/** Number of bits by which the residue is shifted left: 0 <= shift < exponent. */
+	/** 0 <= shift < exponent. */
 	readonly shift: number;
 	/** ceil(exponent / 8) bytes, little-endian. */
 	readonly residue: Uint8Array;
 }
 
+/** The state of the Gerbicz error check, which sequence/prp.ts explains. */
 export interface GerbiczState {
-	/** Squarings between two factors of the product. */
+	/** The number of squarings in a block. */
 	readonly block: number;
-	/** Product of the points at the iterations verified + k * block, from the verified one to the current one. */
+	/** The product of the verified point and the points at the ends of all later blocks. */
 	readonly product: Uint8Array;
-	/** Whether the current point ends a block and is left to the check. Saves of earlier versions do not have this field. */
+	/** Whether the current point ends a block and must be checked next. It is then not in the product. Earlier versions did not write this field. */
 	readonly checkDue?: boolean | undefined;
-	/** The requested last point, if the sequence has already continued after it to the next check. */
+	/** The result, if the sequence has reached it and is only continuing to the next check. */
 	readonly final?: Point | undefined;
 }
 
 /** Why a file is rejected. The message is for the user. */
-export class SaveFault extends Error {
-	override readonly name = "SaveFault";
+export class InvalidSaveError extends Error {
+	override readonly name = "InvalidSaveError";
 }
 
-/** Iteration and shift of a point. The residues of the points follow after the header in its order, with ceil(exponent / 8) bytes each. */
+/** The residues of the points follow the header, in the order current, verified, final. */
 type PointHeader = readonly [iteration: number, shift: number];
 
 interface Header extends Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo">, Pick<Save, "iterations" | "history"> {
@@ -71,20 +73,9 @@ interface Header extends Pick<SequenceState, "kind" | "exponent" | "pairing" | "
 export function* encodeSave({ iterations, state, history }: Save): Generator<Uint8Array> {
 	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo } = state;
 	const { final, block, checkDue, product } = gerbicz ?? {};
-	const place = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
-	const header: Header = {
-		kind,
-		exponent,
-		iterations,
-		current: place(current),
-		verified: place(verified),
-		final: final && place(final),
-		block,
-		checkDue,
-		pairing,
-		doneUpTo,
-		history,
-	};
+	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
+	const points = { current: headerOf(current), verified: headerOf(verified), final: final && headerOf(final) };
+	const header: Header = { kind, exponent, iterations, ...points, block, checkDue, pairing, doneUpTo, history };
 	const text = Buffer.from(`${MAGIC}${JSON.stringify(header)}\n`);
 	const hash = createHash("sha256");
 	for (const part of [text, current.residue, verified.residue, final?.residue, product]) {
@@ -95,20 +86,21 @@ export function* encodeSave({ iterations, state, history }: Save): Generator<Uin
 	yield hash.digest();
 }
 
-/** Throws SaveFault if the file is damaged. */
+/** Throws InvalidSaveError if the file is damaged. */
 export function decodeSave(file: Uint8Array): Save {
 	const { header, start } = decodeHeader(file);
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
 	const digest = createHash("sha256").update(body).digest();
-	if (!digest.equals(file.subarray(body.length))) throw new SaveFault("its checksum is wrong");
+	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo } = header;
 	const bytes = Math.ceil(exponent / 8);
-	let at = start;
+	let offset = start;
 	const nextResidue = (): Uint8Array => {
 		// A copy, so that one residue does not keep the whole file in memory.
-		const residue = Uint8Array.from(body.subarray(at, at + bytes));
-		at += bytes;
-		if (at > body.length || !isResidue(residue, exponent)) throw new SaveFault("it contains a value that is not a residue of its exponent");
+		const residue = Uint8Array.from(body.subarray(offset, offset + bytes));
+		offset += bytes;
+		if (offset > body.length || !isResidue(residue, exponent))
+			throw new InvalidSaveError("it contains a value that is not a residue of its exponent");
 		return residue;
 	};
 	const nextPoint = ([iteration, shift]: PointHeader): Point => ({ iteration, shift, residue: nextResidue() });
@@ -116,11 +108,11 @@ export function decodeSave(file: Uint8Array): Save {
 	const verified = nextPoint(header.verified);
 	const final = header.final && nextPoint(header.final);
 	const gerbicz = block === undefined ? undefined : { block, product: nextResidue(), checkDue, final };
-	if (at !== body.length) throw new SaveFault("it is longer than it should be");
+	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
 	return { iterations, state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo }, history };
 }
 
-/** Reads the first HEADER_BYTES of a save without verifying the checksum. Throws SaveFault. */
+/** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */
 export function summaryOf(firstBytes: Uint8Array): { readonly isFinished: boolean; readonly seconds: number } {
 	const { current, iterations, history } = decodeHeader(firstBytes).header;
 	return { isFinished: Array.isArray(current) && (current[0] ?? 0) >= iterations, seconds: history?.seconds ?? 0 };
@@ -129,12 +121,12 @@ export function summaryOf(firstBytes: Uint8Array): { readonly isFinished: boolea
 /** Only the header's syntax is checked here. The checksum at the end of the file covers its content. */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
-	if (!beginning.startsWith(MAGIC)) throw new SaveFault("it is not a save file of this version");
+	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");
 	const end = beginning.indexOf("\n", MAGIC.length);
-	if (end < 0) throw new SaveFault("its header is cut short");
+	if (end < 0) throw new InvalidSaveError("its header is cut short");
 	try {
 		return { header: JSON.parse(beginning.slice(MAGIC.length, end)), start: end + 1 };
 	} catch {
-		throw new SaveFault("its header is damaged");
+		throw new InvalidSaveError("its header is damaged");
 	}
 }

@@ -1,12 +1,15 @@
-// The saves of a test in the data folder. The last two are kept. Each file is written completely before it gets its name, so that there is a readable
-// save after a crash or power failure at any moment.
+// Stores the saves (checkpoint files) of a long computation in the data folder. The latest two are kept, and each is written under a temporary name
+// and then renamed, so that a readable save survives a crash or power failure at any moment. save-file.ts defines their format.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError, type TestKind } from "../engine.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { rename, rm } from "../../platform/retrying-files.ts";
-import { decodeSave, encodeSave, type Save, SaveFault, type SequenceState } from "./save-file.ts";
+import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState } from "./save-file.ts";
+
+/** The result of a test that took less time than this is not worth a save: the test is simply repeated if necessary. */
+export const SHORT_TEST_SECONDS = 60;
 
 export function testsFolder(dataDir: string): string {
 	return join(dataDir, "tests");
@@ -17,9 +20,13 @@ export function saveName(exponent: number, kind: TestKind): string {
 	return `M${exponent}-${kind.toLowerCase()}`;
 }
 
-/** Returns undefined if there is no data folder; nothing is then saved. The arguments are those of SaveStore. */
-export function storeIn(dataDir: string | null, name: string, onFault: (line: string) => void): SaveStore | undefined {
-	return dataDir === null ? undefined : new SaveStore(testsFolder(dataDir), name, onFault);
+/** Returns undefined if there is no data folder, in which case nothing is saved. */
+export function saveStoreFor(dataDir: string | null, name: string, onWarning: (line: string) => void): SaveStore | undefined {
+	return dataDir === null ? undefined : new SaveStore(testsFolder(dataDir), name, onWarning);
+}
+
+export function hasSave(dataDir: string | null, exponent: number, kind: TestKind): boolean {
+	return saveStoreFor(dataDir, saveName(exponent, kind), () => {})?.exists ?? false;
 }
 
 interface SavedWork extends Pick<SequenceState, "exponent" | "kind"> {
@@ -30,17 +37,17 @@ interface SavedWork extends Pick<SequenceState, "exponent" | "kind"> {
 export class SaveStore {
 	readonly #latest: string;
 	readonly #previous: string;
-	readonly #onFault: (line: string) => void;
+	readonly #onWarning: (line: string) => void;
 
-	/** onFault: called with one line for the user for each file that is rejected. */
-	constructor(folder: string, name: string, onFault: (line: string) => void) {
+	/** onWarning: called with one line for the user for each file that is rejected. */
+	constructor(folder: string, name: string, onWarning: (line: string) => void) {
 		this.#latest = join(folder, `${name}.save`);
 		this.#previous = join(folder, `${name}.previous.save`);
-		this.#onFault = onFault;
+		this.#onWarning = onWarning;
 	}
 
 	/** Whether there is a save. It may be damaged. */
-	get isThere(): boolean {
+	get exists(): boolean {
 		return existsSync(this.#latest) || existsSync(this.#previous);
 	}
 
@@ -50,7 +57,7 @@ export class SaveStore {
 			await writeAtomically(this.#latest, encodeSave(save), this.#previous);
 		} catch (error) {
 			if (!isDiskFull(error) || !existsSync(this.#latest)) throw error;
-			// Removing the older save makes room for the new one.
+			// Removing the older save frees space for the new one.
 			await rm(this.#previous, { force: true });
 			await writeAtomically(this.#latest, encodeSave(save), this.#previous);
 		}
@@ -72,12 +79,12 @@ export class SaveStore {
 			const save = decodeSave(bytes);
 			const isSame = save.state.exponent === exponent && save.state.kind === kind;
 			if (isSame && (iterations === undefined || save.iterations === iterations)) return save;
-			this.#onFault(`${path} is of another test`);
+			this.#onWarning(`${path} is of another test`);
 		} catch (error) {
-			if (!(error instanceof SaveFault)) throw error;
-			// The damaged file is renamed. Otherwise, the next write would replace the good older save with it.
+			if (!(error instanceof InvalidSaveError)) throw error;
+			// Moves the damaged file aside. Otherwise the next write would make it the previous save, overwriting the good one.
 			await rename(path, `${path}.refused`);
-			this.#onFault(`${path} is refused: ${error.message}`);
+			this.#onWarning(`${path} is refused: ${error.message}`);
 		}
 		return undefined;
 	}
@@ -87,6 +94,3 @@ export class SaveStore {
 		await rm(this.#previous, { force: true });
 	}
 }
-
-/** A shorter test is repeated if its result is needed again. */
-export const SHORT_TEST_SECONDS = 60;

@@ -1,55 +1,57 @@
-// Tests of several small exponents that are squared together, one in each lane of the vectors. PRP tests have the Gerbicz error check (see prp.ts).
-// Lucas-Lehmer tests have no Jacobi check, because that takes too long for such small exponents; separate tests of them have none either.
+// The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each SIMD lane. process/side-by-side.ts drives it.
+//
+// A Lucas-Lehmer test (LL) repeats x := x^2 - 2 from 4, and a probable-prime test (PRP) repeats x := x^2 from 3. Each x is held rotated by a random
+// number of bits, its "shift". PRP has the Gerbicz error check, which prp.ts explains: after each block of squarings, x is multiplied into a running
+// product, which must satisfy an equation at the end. LL has no check here, because that would cost too much for small exponents.
 import type { TestKind } from "../engine.ts";
 import { isZero, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
-import { blockFor, shiftAfter } from "./prp.ts";
-import { wholeTest } from "./sequence.ts";
+import { gerbiczBlockLength, shiftAfter } from "./prp.ts";
+import { fullTestIterations } from "./sequence.ts";
 
 export class LaneSequences {
 	/** Squarings done so far. */
 	iteration = 0;
 	/** The final point of each test that has reached it. */
-	readonly ends: (Point | undefined)[] = [];
+	readonly finalPoints: (Point | undefined)[] = [];
 	readonly #kind: TestKind;
 	readonly #squarer: LaneSquarer;
-	/** Squarings of each test. */
-	readonly #lengths: readonly number[];
+	readonly #iterationCounts: readonly number[];
 	readonly #starts: readonly Point[];
 	#shifts: readonly number[];
-	/** Squarings between two factors of the Gerbicz product. It is infinite for Lucas-Lehmer tests, which do not have this product. */
-	readonly #block: number;
-	/** The Gerbicz product of each test at the last end of a block, and at the one before. */
+	/** Infinite for LL, which has no blocks. */
+	readonly #blockLength: number;
+	/** Each test's running product at the end of the last block, and at the end of the block before it. */
 	#products: readonly Digits[];
-	#productsBefore: readonly Digits[];
+	#previousProducts: readonly Digits[];
 
 	constructor(kind: TestKind, squarer: LaneSquarer) {
 		this.#kind = kind;
 		this.#squarer = squarer;
-		this.#lengths = squarer.exponents.map((exponent) => wholeTest(exponent, kind));
+		this.#iterationCounts = squarer.exponents.map((exponent) => fullTestIterations(exponent, kind));
 		this.#starts = squarer.exponents.map((exponent) => {
 			const shift = Math.floor(Math.random() * exponent);
 			return { iteration: 0, shift, residue: rotateBytes(smallResidue(kind === "LL" ? 4 : 3, exponent), shift, exponent) };
 		});
 		this.#shifts = this.#starts.map(({ shift }) => shift);
 		squarer.load(this.#starts.map(({ residue }) => residue));
-		this.#block = kind === "LL" ? Number.POSITIVE_INFINITY : blockFor(Math.max(...this.#lengths));
+		this.#blockLength = kind === "LL" ? Number.POSITIVE_INFINITY : gerbiczBlockLength(Math.max(...this.#iterationCounts));
 		this.#products = squarer.readWords();
-		this.#productsBefore = this.#products;
+		this.#previousProducts = this.#products;
 	}
 
-	/** Returns the squarings that are left until a test of this length has its result. In PRP tests, the last block must be complete for the check. */
+	/** The squarings left until a test with `length` squarings is complete. For PRP that includes the rest of its last block, for the check. */
 	squaringsTo(length: number): number {
-		const end = this.#kind === "LL" ? length : Math.ceil(length / this.#block) * this.#block;
+		const end = this.#kind === "LL" ? length : Math.ceil(length / this.#blockLength) * this.#blockLength;
 		return Math.max(0, end - this.iteration);
 	}
 
 	/** Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of squarings done. */
 	advance(count: number): number {
-		const nextEnd = Math.min(...this.#lengths.filter((length) => length > this.iteration));
-		const blockEnd = (Math.floor(this.iteration / this.#block) + 1) * this.#block;
+		const nextEnd = Math.min(...this.#iterationCounts.filter((length) => length > this.iteration));
+		const blockEnd = (Math.floor(this.iteration / this.#blockLength) + 1) * this.#blockLength;
 		const squarings = Math.min(count, nextEnd - this.iteration, blockEnd - this.iteration);
 		if (this.#kind === "LL") this.#shifts = this.#squarer.squareMinusTwo(squarings, this.#shifts);
 		else {
@@ -59,36 +61,36 @@ export class LaneSequences {
 		this.iteration += squarings;
 		if (this.iteration === nextEnd) {
 			const points = this.#points();
-			for (const [i, point] of points.entries()) if (this.#lengths[i] === nextEnd) this.ends[i] = point;
-			// The sequences continue from what was read, so that the check also covers the reading.
+			for (const [i, point] of points.entries()) if (this.#iterationCounts[i] === nextEnd) this.finalPoints[i] = point;
+			// Continues from the bytes that were read, so that the check also covers the reading.
 			this.#squarer.load(points.map(({ residue }) => residue));
 		}
-		if (this.iteration === blockEnd) this.#multiplyProducts();
+		if (this.iteration === blockEnd) this.#multiplyIntoProducts();
 		return squarings;
 	}
 
-	/** Returns false if the Gerbicz check finds an error in a completed block. The sequences cannot be continued afterwards. */
+	/** Checks that product = start * previousProduct^(2^blockLength) in every lane. This overwrites the squarer, so the tests cannot continue. */
 	check(): boolean {
 		if (this.#kind === "LL") return true;
 		const squarer = this.#squarer;
 		const expected = squarer.bytesOf(this.#products);
 		squarer.load(this.#starts.map(({ residue }) => residue));
 		const starts = squarer.readWords();
-		squarer.loadWords(this.#productsBefore);
-		squarer.square(this.#block);
+		squarer.loadWords(this.#previousProducts);
+		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
 		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never zero.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);
 	}
 
-	/** The states from which separate tests can be resumed. */
+	/** The state of each test, in a form from which it can be resumed alone. */
 	states(): readonly SequenceState[] {
 		const products = this.#squarer.bytesOf(this.#products);
 		return this.#points().map((point, i) => {
 			const common = { kind: this.#kind, exponent: this.#squarer.exponents[i]!, verified: this.#starts[i]! };
-			const final = this.ends[i];
+			const final = this.finalPoints[i];
 			if (this.#kind === "LL") return { ...common, current: final ?? point };
-			return { ...common, current: point, gerbicz: { block: this.#block, product: products[i]!, checkDue: false, final } };
+			return { ...common, current: point, gerbicz: { block: this.#blockLength, product: products[i]!, checkDue: false, final } };
 		});
 	}
 
@@ -96,10 +98,10 @@ export class LaneSequences {
 		return this.#squarer.read().map((residue, i) => ({ iteration: this.iteration, shift: this.#shifts[i]!, residue }));
 	}
 
-	#multiplyProducts(): void {
+	#multiplyIntoProducts(): void {
 		const current = this.#squarer.readWords();
 		this.#squarer.multiplyByWords(this.#products);
-		this.#productsBefore = this.#products;
+		this.#previousProducts = this.#products;
 		this.#products = this.#squarer.readWords();
 		this.#squarer.loadWords(current);
 	}

@@ -1,25 +1,27 @@
-// The Lucas-Lehmer test: with s(0) = 4 and s(i+1) = s(i)^2 - 2 mod 2^p - 1, the number 2^p - 1 is prime if and only if s(p-2) = 0. The residue is
-// stored with a shift. Every state that is marked as verified has passed the Jacobi check, which detects an error with a probability of about 1/2.
+// The Lucas-Lehmer test: with s(0) = 4 and s(i+1) = s(i)^2 - 2 modulo 2^p - 1, the number 2^p - 1 is prime if and only if s(p-2) = 0. For example,
+// p = 5 gives 4, 14, 8, 0, so 31 is prime.
+//
+// To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign, +1 or -1, which can be computed from s(i) and is -1
+// throughout a correct test. An error flips it with probability 1/2. The base class handles rollback and the random bit rotation ("shift").
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, jacobi } from "../integers/half-gcd.ts";
 import { bytesToBigInt, isZero, smallResidue } from "../integers/residue-bytes.ts";
 import { Sequence, type SequenceOptions, unshifted } from "./sequence.ts";
 
-/** Time between two checks, as a multiple of the time of one check. The last check may come sooner, because no other follows it. */
+/** The minimum time between two checks, as a multiple of the time that one takes. The check at the end of the test has a lower minimum. */
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
 /** The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits. */
 const MS_AT_A_MILLION = 450;
 const TIME_EXPONENT = 1.2;
 /** A longer check runs in a thread, so that the process can handle messages. */
-const LONGEST_IN_PLACE_MS = 300;
+const MAX_BLOCKING_MS = 300;
 
-/** A whole test has p - 2 squarings. */
 export class LucasLehmer extends Sequence {
 	readonly kind = "LL";
 	/** When the last check ended, and how long it took. */
-	#lastCheck = now();
+	#lastCheckAt = now();
 	#checkMs: number;
 
 	constructor(options: SequenceOptions) {
@@ -29,7 +31,7 @@ export class LucasLehmer extends Sequence {
 
 	get checkDue(): boolean {
 		const factor = this.iteration === this.iterations ? LAST_INTERVAL_FACTOR : INTERVAL_FACTOR;
-		return this.iteration > this.verified.iteration && now() - this.#lastCheck >= factor * this.#checkMs;
+		return this.iteration > this.verified.iteration && now() - this.#lastCheckAt >= factor * this.#checkMs;
 	}
 
 	advance(count: number): number {
@@ -40,21 +42,21 @@ export class LucasLehmer extends Sequence {
 	}
 
 	/**
-	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for all i >= 1, because s(i+1) - 2 = (s(i) - 2)(s(i) + 2), and s(i) + 2 is the square of s(i-1).
-	 * It can be 0 for small exponents, if s(i) - 2 has a factor of 2^p - 1. The fixed point s = 2 can only be reached by an error. The check uses the
-	 * residue as it was read. The same residue is marked as verified, and the sequence continues from it.
+	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for all i >= 1: s(i+1) - 2 = (s(i) - 2)(s(i) + 2), and the second factor is the square of s(i-1),
+	 * which does not change the symbol. A symbol of 0 is accepted, because it occurs for small p if s(i) - 2 shares a factor with 2^p - 1.
 	 */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
+		// Continues from exactly the bytes that are checked, so that an error in reading them cannot go unnoticed.
 		this.squarer.load(point.residue);
 		const modulus = (1n << BigInt(this.exponent)) - 1n;
 		const value = (bytesToBigInt(unshifted(point, this.exponent).residue) + modulus - 2n) % modulus;
 		const started = now();
-		const isLong = this.#checkMs > LONGEST_IN_PLACE_MS;
+		const isLong = this.#checkMs > MAX_BLOCKING_MS;
 		const symbol = isLong ? await runInThread(HALF_GCD_MODULE, jacobi, [value, modulus], pause) : jacobi(value, modulus);
-		this.#lastCheck = now();
-		this.#checkMs = this.#lastCheck - started;
-		// A residue of zero before the end also means an error: a transform full of NaN is read as zero.
+		this.#lastCheckAt = now();
+		this.#checkMs = this.#lastCheckAt - started;
+		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as zero.)
 		if (symbol === 1 || value === 0n || (isZero(point.residue) && point.iteration < this.exponent - 2)) return false;
 		this.verified = point;
 		return true;

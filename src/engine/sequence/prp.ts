@@ -1,21 +1,28 @@
-// The Fermat probable-prime test: 3^(2^i) mod 2^p - 1, computed by squarings. The Gerbicz error check covers every squaring, including the last ones.
-// R. Gerbicz published it in the GIMPS forum in 2017; the class comment explains it.
-import { createHash } from "node:crypto";
+// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N. Starting from 3, the test squares p times modulo N, so its i-th value,
+// or "residue", is x(i) = 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
+//
+// Every squaring is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). Starting at the last verified iteration v, the squarings are
+// divided into blocks of length L, and the residue at the end of each block is multiplied into a running product:
+//     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
+// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example, with v = 0 and L = 2:
+//     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
+// Practically every error breaks this equation, and checking it costs only L squarings, however many blocks it covers.
+import { hash } from "node:crypto";
 import type { Pause } from "../host/thread-task.ts";
-import { isZero, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
+import { isZero, smallResidue } from "../integers/residue-bytes.ts";
 import type { ResidueStore } from "../proof/residue-store.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
-import { Sequence, type SequenceOptions, unshifted } from "./sequence.ts";
+import { Sequence, type SequenceOptions, type Unshifted, unshifted } from "./sequence.ts";
 
-/** The largest number of squarings between two checks. An error costs the work since the last check. */
-const MOST_UNCHECKED = 1_000_000;
+/** Limits the work that an error can cost. */
+const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
- * The square of the best block length L, per squaring up to a check. With N squarings, the N / L factors of the product take as long as 12
- * squarings each, and the check takes 1.5 L. The sum is smallest for L^2 = N * 12 / 1.5.
+ * For N squarings between two checks, the best block length is L = sqrt(N * BLOCK_COST_RATIO). That minimizes the overhead: N / L multiplications
+ * that each take as long as 12 squarings, plus a check that takes as long as 1.5 L.
  */
-const BLOCK_SQUARED = 12 / 1.5;
-/** Bits that a check squares between two turns of the event loop. This takes less than a tenth of a second. */
+const BLOCK_COST_RATIO = 12 / 1.5;
+/** A check pauses whenever it has squared this many bits in total, which takes less than a tenth of a second. */
 const CHECK_STEP_BITS = 2e8;
 
 interface ProbablePrimeOptions extends SequenceOptions {
@@ -26,32 +33,27 @@ interface ProbablePrimeOptions extends SequenceOptions {
 	readonly residues?: ResidueStore | undefined;
 }
 
-/**
- * The Gerbicz error check. Let x(i) be the sequence, v a verified iteration and L the block length. The test multiplies the points at the ends of the
- * blocks: d(0) = x(v), d(k) = d(k-1) * x(v + kL). Since x(i + L) = x(i)^(2^L), the products must satisfy d(k) = x(v) * d(k-1)^(2^L). For example,
- * with v = 0 and L = 2, d(2) = x(0) x(2) x(4) equals x(0) * (x(0) x(2))^4. Practically every error in any of the squarings violates this equation.
- * Shifted residues obey the same rules, because (3 * 2^shift)^(2^i) is also a sequence of squarings.
- */
 export class ProbablePrime extends Sequence {
 	readonly kind = "PRP";
 	readonly #residues: ResidueStore | undefined;
-	#block: number;
+	#blockLength: number;
 	#product: Digits;
-	/** Whether the current point ends a block and is left to the check. The points of earlier block ends are in the product. */
-	#isDue: boolean;
+	/** True at the end of a block that must be checked. Its residue is then not in #product, which is d(k-1) in the equation above. */
+	#isCheckDue: boolean;
+	/** The result, once the requested iteration has been reached. Squaring continues to the end of the block, so that it can be checked. */
 	#final: Point | undefined;
-	/** The current point of the sequence while a check uses the squarer. */
-	#checked: Point | undefined;
+	/** Holds the current point while a check uses the squarer for other values. */
+	#pointUnderCheck: Point | undefined;
 
 	constructor(options: ProbablePrimeOptions) {
 		const { squarer } = options;
 		super(options, options.start ?? smallResidue(3, squarer.exponent));
 		const gerbicz = options.resume?.gerbicz;
 		this.#residues = options.residues;
-		this.#block = gerbicz?.block ?? blockFor(options.iterations);
+		this.#blockLength = gerbicz?.block ?? gerbiczBlockLength(options.iterations);
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
 		this.#final = gerbicz?.final;
-		this.#isDue = gerbicz?.checkDue ?? this.#wasDue();
+		this.#isCheckDue = gerbicz?.checkDue ?? this.#isCheckDueInOldSave();
 	}
 
 	override get finished(): boolean {
@@ -59,39 +61,39 @@ export class ProbablePrime extends Sequence {
 	}
 
 	get checkDue(): boolean {
-		return this.#isDue;
+		return this.#isCheckDue;
 	}
 
 	advance(count: number): number {
 		let left = count;
 		while (left > 0 && !this.checkDue) {
-			const toBoundary = this.#block - ((this.iteration - this.verified.iteration) % this.#block);
-			const wanted = Math.min(this.iterations, this.#residues?.next(this.iteration) ?? Number.POSITIVE_INFINITY);
-			const toWanted = wanted > this.iteration ? wanted - this.iteration : Number.POSITIVE_INFINITY;
-			const squarings = Math.min(left, toBoundary, toWanted);
+			const toBlockEnd = this.#blockLength - ((this.iteration - this.verified.iteration) % this.#blockLength);
+			const nextToStore = Math.min(this.iterations, this.#residues?.nextIteration(this.iteration) ?? Number.POSITIVE_INFINITY);
+			const toNextToStore = nextToStore > this.iteration ? nextToStore - this.iteration : Number.POSITIVE_INFINITY;
+			const squarings = Math.min(left, toBlockEnd, toNextToStore);
 			this.squarer.square(squarings);
 			this.iteration += squarings;
 			this.shift = shiftAfter(this.shift, squarings, this.exponent);
 			left -= squarings;
-			if (this.iteration === wanted) this.#keepPoint();
-			if (squarings === toBoundary) this.#endBlock();
+			if (this.iteration === nextToStore) this.#storePoint();
+			if (squarings === toBlockEnd) this.#endBlock();
 		}
 		return count - left;
 	}
 
-	/** Checks the residue as it was read. The same residue is marked as verified, and the sequence continues from it. */
+	/** Computes both sides of the equation above. Afterwards the sequence continues from exactly the bytes that were checked. */
 	async check(pause: Pause): Promise<boolean> {
 		const squarer = this.squarer;
 		const point = this.point();
-		this.#checked = point;
+		this.#pointUnderCheck = point;
 		try {
 			squarer.restore(this.#product);
 			this.#multiplyBy(point.residue);
 			const expected = this.#digest();
 			squarer.restore(this.#product);
 			const step = Math.max(1, Math.floor(CHECK_STEP_BITS / this.exponent));
-			for (let done = 0; done < this.#block; done += step) {
-				squarer.square(Math.min(step, this.#block - done));
+			for (let done = 0; done < this.#blockLength; done += step) {
+				squarer.square(Math.min(step, this.#blockLength - done));
 				await pause();
 			}
 			this.#multiplyBy(this.verified.residue);
@@ -99,62 +101,62 @@ export class ProbablePrime extends Sequence {
 			if (expected === undefined || this.#digest() !== expected) return false;
 		} finally {
 			squarer.load(point.residue);
-			this.#checked = undefined;
+			this.#pointUnderCheck = undefined;
 		}
 		this.verified = point;
 		this.#product = squarer.digitsOf(point.residue);
-		this.#isDue = false;
+		this.#isCheckDue = false;
 		return true;
 	}
 
-	/** After a failure, the next check comes sooner. */
+	/** Also halves the block length, so that the next check comes sooner. */
 	override rollBack(squarer: Squarer): void {
 		super.rollBack(squarer);
-		this.#block = Math.max(2, Math.floor(this.#block / 2));
+		this.#blockLength = Math.max(2, Math.floor(this.#blockLength / 2));
 		if (this.iteration < this.iterations) this.#final = undefined;
 		this.#product = squarer.save();
-		this.#isDue = false;
+		this.#isCheckDue = false;
 	}
 
 	protected override point(): Point {
-		return this.#checked ?? super.point();
+		return this.#pointUnderCheck ?? super.point();
 	}
 
 	override state(): SequenceState {
 		const product = this.squarer.bytesOf(this.#product);
-		const gerbicz = { block: this.#block, product, checkDue: this.#isDue, final: this.#final };
+		const gerbicz = { block: this.#blockLength, product, checkDue: this.#isCheckDue, final: this.#final };
 		return { ...super.state(), gerbicz };
 	}
 
-	override result(): ReturnType<typeof unshifted> {
+	override result(): Unshifted {
 		if (this.#final === undefined) throw new Error("a PRP sequence has no result before its end");
 		return unshifted(this.#final, this.exponent);
 	}
 
-	/** Stores the residue for a proof, whose verification finds errors in it. The final one is loaded again, so that the check covers its reading. */
-	#keepPoint(): void {
-		const back = (this.exponent - this.shift) % this.exponent;
-		this.#residues?.take(this.iteration, rotateBytes(this.squarer.readBytes(), back, this.exponent));
-		if (this.iteration !== this.iterations) return;
+	/** Stores the current residue for the proof, if there is one, and as the result if this is the requested iteration. */
+	#storePoint(): void {
 		const point = this.point();
+		this.#residues?.add(this.iteration, unshifted(point, this.exponent).residue);
+		if (this.iteration !== this.iterations) return;
 		this.#final = point;
+		// Continues from the bytes that were read, so that the next check also covers the reading.
 		this.squarer.load(point.residue);
 	}
 
-	/** A check is due at the end of the test's last block, or when this block length is the best for the squarings done so far. */
+	/** A check is due after the test's last block, or after the number of squarings for which this block length is the best. */
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;
-		this.#isDue = done >= this.#block ** 2 / BLOCK_SQUARED || this.iteration >= this.iterations;
-		if (!this.#isDue) this.#multiplyIn();
+		this.#isCheckDue = done >= this.#blockLength ** 2 / BLOCK_COST_RATIO || this.iteration >= this.iterations;
+		if (!this.#isCheckDue) this.#multiplyIntoProduct();
 	}
 
-	/** Saves of earlier versions do not store whether a check is due. There, one was due after block * block squarings or at the end of the last block. */
-	#wasDue(): boolean {
+	/** Saves of earlier versions do not say whether a check is due. Those versions checked after L blocks, and after the last block. */
+	#isCheckDueInOldSave(): boolean {
 		const done = this.iteration - this.verified.iteration;
-		return done > 0 && done % this.#block === 0 && (done === this.#block ** 2 || this.iteration >= this.iterations);
+		return done > 0 && done % this.#blockLength === 0 && (done === this.#blockLength ** 2 || this.iteration >= this.iterations);
 	}
 
-	#multiplyIn(): void {
+	#multiplyIntoProduct(): void {
 		const current = this.squarer.save();
 		this.squarer.multiply(this.#product);
 		this.#product = this.squarer.save(this.#product);
@@ -169,16 +171,16 @@ export class ProbablePrime extends Sequence {
 	/** Returns a hash of the current residue, because two whole residues would take too much memory. Returns undefined if the residue is zero. */
 	#digest(): string | undefined {
 		const residue = this.squarer.readBytes();
-		return isZero(residue) ? undefined : createHash("sha256").update(residue).digest("hex");
+		return isZero(residue) ? undefined : hash("sha256", residue);
 	}
 }
 
-/** The block length: squarings between two factors of the product. */
-export function blockFor(iterations: number): number {
-	return Math.max(2, Math.ceil(Math.sqrt(BLOCK_SQUARED * Math.min(iterations, MOST_UNCHECKED))));
+/** The best block length L for a test with this many squarings. */
+export function gerbiczBlockLength(iterations: number): number {
+	return Math.max(2, Math.ceil(Math.sqrt(BLOCK_COST_RATIO * Math.min(iterations, MAX_UNCHECKED_SQUARINGS))));
 }
 
-/** Returns shift * 2^squarings mod exponent. */
+/** Each squaring doubles the shift, modulo the exponent. */
 export function shiftAfter(shift: number, squarings: number, exponent: number): number {
 	let after = shift;
 	for (let i = 0; i < squarings; i++) after = (after * 2) % exponent;

@@ -1,42 +1,45 @@
-// Runs a sequence to its end in a compute process. It works in short steps, so that the process can handle messages. It watches the round-off
-// error, repeats work after an error in a safer way, reports progress, and saves the state regularly and when aborted.
+// The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short steps, so that the process can handle messages in
+// between. After each step it checks the rounding error of the floating-point arithmetic. After an error it rolls back and retries with a safer
+// squarer. It also reports progress, and saves the state regularly and when aborted.
 import { EngineError, type History, type TestProgress, UNRELIABLE } from "../engine.ts";
 import { now } from "../host/machine.ts";
-import { nextTurn } from "../host/thread-task.ts";
+import { yieldToEventLoop } from "../host/thread-task.ts";
 import { refusalOf } from "../../platform/file-error.ts";
 import type { SaveStore } from "../saves/saves.ts";
 import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
 import type { RunError, SquarerSource } from "../squaring/squarer-source.ts";
 import type { Sequence } from "./sequence.ts";
 
-/** Time between two checks of messages, round-off error and clock. */
+/** The target duration of one step. */
 export const STEP_MS = 60;
-/** The first step squares about this many bits in all, which takes a few milliseconds. */
+/** The first step squares about this many bits in total, which takes a few milliseconds. */
 const FIRST_STEP_BITS = 2e7;
-export const REPORT_EVERY_MS = 500;
-/** Weight of the earlier steps in the reported speed. */
+export const PROGRESS_INTERVAL_MS = 500;
+/** The weight of the earlier steps in the moving average of the speed. */
 const OLD_WEIGHT = 0.8;
 /** The largest share of the time that saves may take. */
-const LARGEST_SAVE_SHARE = 0.01;
+const MAX_SAVE_SHARE = 0.01;
 /** After more errors than this in one test, the machine is considered unreliable. */
-const MOST_ERRORS = 20;
+const MAX_ERRORS = 20;
 
-/** What all work on a number needs in a compute process. */
-export interface Work {
+/** The settings, collaborators and callbacks that every computation in a compute process receives. */
+export interface WorkContext {
 	/** The data folder, or null if nothing is saved. */
 	readonly dataDir: string | null;
 	/** Time between two saves, or 0 to save after each step. If a save itself takes long, there is more time between them. */
-	readonly saveEveryMs: number;
+	readonly saveIntervalMs: number;
 	/** When this is aborted, the work saves its state and rejects with the signal's reason. */
 	readonly signal: AbortSignal;
+	/** The Pick drops the private members, so that tests can pass a plain object. */
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
 	readonly onProgress: (progress: TestProgress) => void;
 	readonly onSquarings: (count: number) => void;
-	/** Called with one line for the user when an error was repaired. */
-	readonly onError: (line: string) => void;
+	/** Called with one line for the log, for example when an error was repaired. */
+	readonly onWarning: (line: string) => void;
 }
 
-interface RunWork extends Omit<Work, "dataDir" | "squarers"> {
+/** Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save regularly. */
+interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 	readonly squarers: Pick<SquarerSource, "safer">;
 	/** Where to save the state, or undefined if nothing is saved. */
 	readonly store?: Pick<SaveStore, "write"> | undefined;
@@ -49,75 +52,74 @@ interface RunWork extends Omit<Work, "dataDir" | "squarers"> {
  * for a later process. Rejects with the signal's reason when aborted and saved, and with EngineError after too many errors. In both cases the
  * squarer is closed.
  */
-export async function runSequence(sequence: Sequence, work: RunWork) {
-	const { signal, saveEveryMs, squarers, onProgress, onSquarings, onError, store, history: earlier } = work;
+export async function runSequence(sequence: Sequence, context: RunContext) {
+	const { signal, saveIntervalMs = Number.POSITIVE_INFINITY, squarers, onProgress, onSquarings, onWarning, store } = context;
+	const earlier = context.history ?? { seconds: 0, errors: 0, roundOff: 0 };
 	const { exponent, iterations, kind } = sequence;
 	const resumedAt = sequence.iteration;
 	const started = now();
-	let reported = started;
-	let saved = started;
-	let savesEveryMs = saveEveryMs;
-	let { errors, failedChecks = 0, roundOff } = earlier ?? { errors: 0, roundOff: 0 };
-	/** Errors since the last check that passed. */
-	let repeated = 0;
+	let lastReportAt = started;
+	let lastSaveAt = started;
+	let currentSaveIntervalMs = saveIntervalMs;
+	let { errors, failedChecks = 0, roundOff } = earlier;
+	let errorsInARow = 0;
 	let msPerIteration = 0;
 
-	const history = (): History => ({ seconds: (earlier?.seconds ?? 0) + (now() - started) / 1000, errors, failedChecks, roundOff });
+	const history = (): History => ({ seconds: earlier.seconds + (now() - started) / 1000, errors, failedChecks, roundOff });
 
 	/** If a save fails, for example because the disk is full, this is logged and the work continues. The next save may succeed. */
 	const save = async (): Promise<void> => {
-		saved = now();
+		lastSaveAt = now();
 		const refusal = await refusalOf(store?.write({ iterations, state: sequence.state(), history: history() }));
-		if (refusal !== undefined) onError(`M${exponent}: cannot save: ${refusal}`);
-		if (saveEveryMs > 0) savesEveryMs = Math.max(saveEveryMs, (now() - saved) / LARGEST_SAVE_SHARE);
+		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`);
+		if (saveIntervalMs > 0) currentSaveIntervalMs = Math.max(saveIntervalMs, (now() - lastSaveAt) / MAX_SAVE_SHARE);
 	};
 
-	/** Lets the event loop run once. Reports and saves if it is time. */
+	/** Lets the event loop run once, and reports progress and saves when that is due. */
 	const pause = async (): Promise<void> => {
-		await nextTurn();
+		await yieldToEventLoop();
 		const time = now();
-		if (signal.aborted) {
+		if (signal?.aborted) {
 			await save();
 			throw signal.reason;
 		}
 		// After an error, the speed is unknown until the next step.
-		if (time - reported >= REPORT_EVERY_MS && msPerIteration > 0) {
-			reported = time;
+		if (time - lastReportAt >= PROGRESS_INTERVAL_MS && msPerIteration > 0) {
+			lastReportAt = time;
 			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
 			const iteration = Math.min(sequence.iteration, iterations);
 			const { transformLength } = sequence.squarer;
-			onProgress({ exponent, kind, iteration, iterations, msPerIteration, roundOff, transformLength, errors, resumedAt });
+			onProgress?.({ exponent, kind, iteration, iterations, msPerIteration, roundOff, transformLength, errors, resumedAt });
 		}
-		if (time - saved >= savesEveryMs) await save();
+		if (time - lastSaveAt >= currentSaveIntervalMs) await save();
 	};
 
-	/** Does up to `count` squarings. Returns the number for the next step, which should take STEP_MS but is at most four times as large. */
+	/** Does up to `count` squarings. Returns the count for the next step: enough to take STEP_MS, but at most four times this one. */
 	const step = (count: number): number => {
 		const before = now();
 		const done = sequence.advance(count);
-		const took = Math.max(now() - before, 1e-3);
-		onSquarings(done);
+		const tookMs = Math.max(now() - before, 1e-3);
+		onSquarings?.(done);
 		if (done === 0) return count;
-		const ms = took / done;
+		const ms = tookMs / done;
 		msPerIteration = msPerIteration === 0 ? ms : OLD_WEIGHT * msPerIteration + (1 - OLD_WEIGHT) * ms;
 		return Math.max(1, Math.min(count * 4, Math.floor(STEP_MS / ms)));
 	};
 
-	const recover = (cause: RunError["cause"], what: string): void => {
-		const at = sequence.iteration;
+	const recover = (cause: RunError["cause"], description: string): void => {
+		const failedAt = sequence.iteration;
 		errors++;
 		if (cause === "check") failedChecks++;
-		repeated++;
-		if (errors > MOST_ERRORS) throw new EngineError(`M${exponent}: ${errors} errors in one test: ${UNRELIABLE}`);
+		errorsInARow++;
+		if (errors > MAX_ERRORS) throw new EngineError(`M${exponent}: ${errors} errors in one test: ${UNRELIABLE}`);
 		const failed = sequence.squarer;
-		const squarer = squarers.safer(failed, { cause, repeated });
+		const squarer = squarers.safer(failed, { cause, errorsInARow });
 		if (squarer !== failed) failed.close();
 		sequence.rollBack(squarer);
 		squarer.takeRoundOff();
 		msPerIteration = 0;
-		onError(
-			`M${exponent}: ${what} at iteration ${at}, back to ${sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`,
-		);
+		const retry = `back to ${sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
+		onWarning?.(`M${exponent}: ${description} at iteration ${failedAt}, ${retry}`);
 	};
 
 	try {
@@ -127,12 +129,12 @@ export async function runSequence(sequence: Sequence, work: RunWork) {
 				const passed = await sequence.check(pause);
 				// Discards the round-off error of the check's own multiplications.
 				sequence.squarer.takeRoundOff();
-				if (passed) repeated = 0;
+				if (passed) errorsInARow = 0;
 				else recover("check", "check failed");
 			} else {
 				count = step(count);
 				const latest = sequence.squarer.takeRoundOff();
-				// This condition also treats NaN as too large.
+				// NaN fails this comparison too.
 				if (latest <= ROUND_OFF_LIMIT) roundOff = Math.max(roundOff, latest);
 				else recover("round-off", `round-off ${latest.toFixed(3)}`);
 			}

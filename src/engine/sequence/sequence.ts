@@ -1,5 +1,9 @@
-// A sequence of squarings that checks itself. This is the base class of the Lucas-Lehmer test, the PRP test and P-1; sequence-run.ts runs it. It
-// keeps the last verified state, and can return to it with another squarer after an error.
+// The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the probable-prime test (PRP) and P-1 factoring. Each
+// repeatedly squares one value, the "residue", and checks it now and then. After an error it rolls back to the last verified point. The loop that
+// drives a sequence is in sequence-run.ts.
+//
+// The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a random shift, two runs of a test compute with
+// different numbers, so the same bug is unlikely to give both the same wrong result.
 import type { History, ResidueResult, RunKind, TestKind } from "../engine.ts";
 import { toHex } from "../host/hexadecimal.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -11,15 +15,18 @@ export interface SequenceOptions {
 	readonly squarer: Squarer;
 	/** Number of squarings requested. */
 	readonly iterations: number;
-	/** Shift of the start value. It is ignored when a sequence is resumed. Default: random, so that two runs of a test compute different numbers. */
+	/** The shift of the start value. It is ignored when a sequence is resumed. Default: random. */
 	readonly shift?: number;
 	readonly resume?: Pick<SequenceState, "current" | "verified"> | undefined;
 }
 
+/** A residue with its shift undone, and the shift that it had. */
+export type Unshifted = Pick<Point, "residue" | "shift">;
+
 export abstract class Sequence {
 	abstract readonly kind: RunKind;
 	readonly exponent: number;
-	/** Squarings requested, and squarings done. A sequence may continue after its end in order to check the last ones. */
+	/** The squarings requested, and the squarings done. A sequence may run past its end in order to check the last ones. */
 	readonly iterations: number;
 	iteration: number;
 	squarer: Squarer;
@@ -50,7 +57,7 @@ export abstract class Sequence {
 	abstract get checkDue(): boolean;
 	/** Does up to `count` squarings, or fewer if a check comes first. Returns the number of squarings done. */
 	abstract advance(count: number): number;
-	/** Makes the due check. If it passes, the current state becomes the verified one. If it is aborted, it remains due. */
+	/** Runs the check that is due. If it passes, the current point becomes the verified one. If it is aborted, it remains due. */
 	abstract check(pause: Pause): Promise<boolean>;
 
 	/** The state from which a later process can resume the sequence. */
@@ -66,8 +73,8 @@ export abstract class Sequence {
 		squarer.load(this.verified.residue);
 	}
 
-	/** The last point without its shift. Call this only when finished. */
-	result(): ReturnType<typeof unshifted> {
+	/** The final residue. Call this only when the sequence is finished. */
+	result(): Unshifted {
 		return unshifted(this.point(), this.exponent);
 	}
 
@@ -76,12 +83,11 @@ export abstract class Sequence {
 	}
 }
 
-/** Returns the residue without its shift, together with the shift. */
-export function unshifted({ residue, shift }: Point, exponent: number): { readonly residue: Uint8Array; readonly shift: number } {
+export function unshifted({ residue, shift }: Point, exponent: number): Unshifted {
 	return { residue: rotateBytes(residue, (exponent - shift) % exponent, exponent), shift };
 }
 
-/** Low 64 bits as GIMPS writes them: 16 upper-case hex digits. */
+/** The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results. */
 export function res64(residue: Uint8Array): string {
 	return lowBits(residue, 64);
 }
@@ -92,25 +98,25 @@ function lowBits(residue: Uint8Array, bits: number): string {
 		.padStart(bits / 4, "0");
 }
 
-/** The result of a test: the final residue in GIMPS's form, and whether it shows that the number is prime. */
+/** Turns the final residue of a test into its result. The number is prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. */
 export function residueResult(
-	{ residue: last, shift }: ReturnType<typeof unshifted>,
-	others: History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">,
+	{ residue: last, shift }: Unshifted,
+	details: History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">,
 ): ResidueResult {
-	const { kind, exponent, iterations } = others;
-	const whole = iterations === wholeTest(exponent, kind);
-	const residue = kind === "PRP" && whole ? divideByNine(last, exponent) : last;
-	const isOfPrime = kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, at) => byte === residue[at]);
+	const { kind, exponent, iterations } = details;
+	const isFullTest = iterations === fullTestIterations(exponent, kind);
+	// The p squarings of PRP give 3^(2^p), which is 9 times the wanted power.
+	const residue = kind === "PRP" && isFullTest ? divideByNine(last, exponent) : last;
+	const indicatesPrime = kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, i) => byte === residue[i]);
 	return {
-		...others,
+		...details,
 		shift,
-		prime: whole && isOfPrime,
+		prime: isFullTest && indicatesPrime,
 		res64: res64(residue),
 		...(kind === "PRP" ? { res2048: lowBits(residue, 2048) } : {}),
 	};
 }
 
-/** The number of squarings in a whole test. */
-export function wholeTest(exponent: number, kind: TestKind): number {
+export function fullTestIterations(exponent: number, kind: TestKind): number {
 	return kind === "LL" ? exponent - 2 : exponent;
 }

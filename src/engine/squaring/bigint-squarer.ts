@@ -1,10 +1,8 @@
-// Squares residues with BigInt. This is the reference for the transform kernels. It also works modulo numbers other than 2^exponent - 1.
+// Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact and slow, and simple enough to be checked by
+// reading. It is used for small exponents, for moduli other than 2^p - 1, and as the reference for the fast kernels.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { Digits, Residue, Squarer } from "./squarer.ts";
 
-const BITS_PER_DIGIT = 32;
-
-/** Exact and slow, and simple enough to be checked by reading. */
 export class BigIntSquarer implements Squarer {
 	/** Number of bits of the modulus. */
 	readonly exponent: number;
@@ -17,7 +15,7 @@ export class BigIntSquarer implements Squarer {
 	readonly #slots: bigint[] = [];
 	#residue = 0n;
 
-	/** modulus: default 2^exponent - 1. Only that modulus supports shifts. */
+	/** `modulus` defaults to 2^exponent - 1. squareMinusTwo() works only with that default. */
 	constructor(exponent: number, slots = 0, modulus?: bigint) {
 		this.exponent = exponent;
 		this.slots = slots;
@@ -26,7 +24,7 @@ export class BigIntSquarer implements Squarer {
 	}
 
 	load(residue: Residue): void {
-		this.#residue = numberOf(residue);
+		this.#residue = toBigInt(residue);
 	}
 
 	read(): bigint {
@@ -42,16 +40,15 @@ export class BigIntSquarer implements Squarer {
 	}
 
 	restore(digits: Digits): void {
-		this.#residue = this.#reduce(valueOf(digits));
+		this.#residue = this.#reduce(digitsToBigInt(digits));
 	}
 
 	digitsOf(residue: Residue): Digits {
-		const bytes = bigIntToBytes(numberOf(residue), (BITS_PER_DIGIT / 8) * Math.ceil(this.exponent / BITS_PER_DIGIT));
-		return new Int32Array(bytes.buffer, bytes.byteOffset, bytes.byteLength / Int32Array.BYTES_PER_ELEMENT);
+		return new Int32Array(bigIntToBytes(toBigInt(residue), 4 * Math.ceil(this.exponent / 32)).buffer);
 	}
 
 	bytesOf(digits: Digits): Uint8Array {
-		return bigIntToBytes(this.#reduce(valueOf(digits)), Math.ceil(this.exponent / 8));
+		return bigIntToBytes(this.#reduce(digitsToBigInt(digits)), Math.ceil(this.exponent / 8));
 	}
 
 	square(count: number): void {
@@ -75,15 +72,15 @@ export class BigIntSquarer implements Squarer {
 	}
 
 	multiply(digits: Digits): void {
-		this.#residue = this.#reduce(this.#residue * valueOf(digits));
+		this.#residue = this.#reduce(this.#residue * digitsToBigInt(digits));
 	}
 
 	keep(slot: number): void {
 		this.#slots[slot] = this.#residue;
 	}
 
-	multiplyByKept(slot: number, less?: number): void {
-		const multiplier = this.#at(slot) - (less === undefined ? 0n : this.#at(less));
+	multiplyByKept(slot: number, subtractedSlot?: number): void {
+		const multiplier = this.#slot(slot) - (subtractedSlot === undefined ? 0n : this.#slot(subtractedSlot));
 		this.#residue = this.#reduce(this.#residue * (multiplier < 0n ? multiplier + this.#modulus : multiplier));
 	}
 
@@ -91,16 +88,16 @@ export class BigIntSquarer implements Squarer {
 		const coefficient = (power: number): bigint =>
 			first.reduce((sum, a, i) => {
 				const b = second[(power - i + result.length) % result.length] ?? -1;
-				return a < 0 || b < 0 ? sum : sum + this.#at(a) * this.#at(b);
+				return a < 0 || b < 0 ? sum : sum + this.#slot(a) * this.#slot(b);
 			}, 0n);
-		// The result may overwrite slots of `first` and `second`, so all coefficients are computed before.
+		// The result may overwrite slots of `first` and `second`, so all coefficients are computed before any is stored.
 		const sums = result.map((slot, power) => (slot < 0 ? 0n : coefficient(power)));
 		for (const [power, slot] of result.entries()) if (slot >= 0) this.#slots[slot] = this.#reduce(sums[power] ?? 0n);
 		return [1];
 	}
 
 	multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Iterable<number> {
-		for (const [to, a, b] of products) this.#slots[to] = this.#reduce(this.#at(a) * this.#at(b));
+		for (const [to, a, b] of products) this.#slots[to] = this.#reduce(this.#slot(a) * this.#slot(b));
 		return [1];
 	}
 
@@ -110,7 +107,7 @@ export class BigIntSquarer implements Squarer {
 
 	close(): void {}
 
-	/** Reduces a value that is not negative. Since 2^p = 1, the bits from p on are added to those below. */
+	/** Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from p upwards are added to the lower ones. */
 	#reduce(value: bigint): bigint {
 		if (!this.#isMersenne) return value % this.#modulus;
 		let reduced = value;
@@ -118,17 +115,17 @@ export class BigIntSquarer implements Squarer {
 		return reduced === this.#modulus ? 0n : reduced;
 	}
 
-	#at(slot: number): bigint {
+	#slot(slot: number): bigint {
 		const value = this.#slots[slot];
 		if (value === undefined) throw new RangeError(`nothing in slot ${slot}`);
 		return value;
 	}
 }
 
-function numberOf(residue: Residue): bigint {
+function toBigInt(residue: Residue): bigint {
 	return typeof residue === "bigint" ? residue : bytesToBigInt(residue);
 }
 
-function valueOf(digits: Digits): bigint {
+function digitsToBigInt(digits: Digits): bigint {
 	return bytesToBigInt(new Uint8Array(digits.buffer, digits.byteOffset, digits.byteLength));
 }

@@ -1,12 +1,10 @@
-// Which kernels this process can use.
+// Finds out which kernels this process can run. A kernel is one build of the code that squares large numbers: machine code ("native") or WebAssembly,
+// for vectors of 128, 256 or 512 bits, with or without fused multiply-add ("fma").
 import { isRevectorizing } from "../host/flags.ts";
 import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
 import { openNativeLibrary } from "../native/native-library.ts";
 
-/**
- * The kernels that can run here, the one expected to be the fastest first, and the reasons why others cannot. native: false after a crash, which only
- * machine code can cause.
- */
+/** Returns the usable kernels, probably the fastest first, and why the others are not. `native` is false after a crash, to rule out machine code. */
 export function findKernels({ native }: { readonly native: boolean }): { readonly kernels: KernelName[]; readonly refused: string[] } {
 	const kernels: KernelName[] = [];
 	const refused: string[] = [];
@@ -15,19 +13,18 @@ export function findKernels({ native }: { readonly native: boolean }): { readonl
 		if ("reason" in library) refused.push(`${name}: ${library.reason}`);
 		else kernels.push(name);
 	}
+	// Without V8's flag for 256-bit vectors, wasm-fma-256 still works but is slow.
 	if (isRevectorizing()) kernels.push("wasm-fma-256", "wasm-fma-128", "wasm-128");
 	else kernels.push("wasm-fma-128", "wasm-128", "wasm-fma-256");
 	return { kernels, refused };
 }
 
-/** The kernels that can run here, the one expected to be the fastest first. */
 export function availableKernels(): KernelName[] {
 	return findKernels({ native: true }).kernels;
 }
 
-/** The kernel for several exponents at once that is expected to be the fastest here. */
-export function laneKernel({ native = true }: { readonly native?: boolean } = {}): LaneKernelName {
+/** The kernel that is probably the fastest here for squaring several numbers side by side, one in each SIMD lane. */
+export function laneKernel({ native } = { native: true }): LaneKernelName {
 	const machineCode = (["native-lanes-512", "native-lanes-256"] as const).find((name) => native && !("reason" in openNativeLibrary(name)));
-	if (machineCode !== undefined) return machineCode;
-	return isRevectorizing() ? "wasm-lanes-fma-256" : "wasm-lanes-fma-128";
+	return machineCode ?? (isRevectorizing() ? "wasm-lanes-fma-256" : "wasm-lanes-fma-128");
 }

@@ -1,55 +1,58 @@
-// Which transform length an exponent needs with each kernel. More bits per word make a transform shorter, but increase its round-off.
+// Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number are split into `length` words, each held in a
+// double. Fewer words are faster, but then each has more bits, and the rounding error grows until results round to the wrong integer. The limit
+// depends a little on the kernel, the code that computes the transform.
 import { longestWithTabledWeights } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { LENGTHS, shapesFor } from "../transform/shape.ts";
 
-export function hasLength(kernel: KernelName, length: number): boolean {
+export function supportsLength(kernel: KernelName, length: number): boolean {
 	return shapesFor(length, lanesOf(kernel)).length > 0;
 }
 
-/** The shortest length of the kernel that is at least `length`. */
-export function lengthAvailable(length: number, kernel: KernelName): number {
-	return hasLength(kernel, length) ? length : lengthAvailable(nextLength(length), kernel);
+/** The shortest length that the kernel supports and that is at least `length`. */
+export function supportedLength(length: number, kernel: KernelName): number {
+	return supportsLength(kernel, length) ? length : supportedLength(nextLength(length), kernel);
 }
 
 /**
- * The most bits per word at 2^7, 2^8, ... 2^24 words; lengths between are interpolated. Measured at 59 lengths with all words checked: the number
- * of bits at which the largest round-off of a whole test is expected to be 0.37 (extrapolated from some thousand iterations by the tail of the
- * normal distribution), minus 0.09, or 0.12 below 2K words. No T deviated from the line by more than 0.03, and no length by more than 0.1.
+ * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. They were measured at 59 lengths with all words
+ * checked. Each is the size at which the largest rounding error of a whole test is expected to be 0.37, minus a margin of 0.09 bits (0.12 below 2K
+ * words). The expectation was extrapolated from some thousand iterations with the tail of the normal distribution. No radix deviated from the line by
+ * more than 0.03, and no length by more than 0.1.
  */
 const BITS_PER_WORD = [
 	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19, 17.9,
 ];
-const FIRST_LOG = 7;
+const FIRST_LOG2_LENGTH = 7;
 
 /** Bits per word to subtract, by the odd part of the length: the few roots of the odd stage are used often, so their rounding errors add up. */
-const BITS_LESS: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 };
+const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 };
 
 /** Bits per word to subtract if the kernel has no fused multiply-add. */
-const BITS_WITHOUT_FUSED = 0.06;
+const NO_FMA_PENALTY = 0.06;
 
-/** Bits per word to add if all weights come from a table, each correctly rounded. */
-const BITS_MORE_TABLED = 0.09;
+/** Bits per word to add if the transform's weights all come from a table, and so are correctly rounded, instead of being computed on the fly. */
+const TABLED_WEIGHTS_BONUS = 0.09;
 
-/** The default is for kernels that square several residues at once: they have no table of weights. */
+/** The largest p that this length can square reliably. The default kernel stands for all that square several numbers side by side. */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
-	const place = Math.max(0, Math.log2(length) - FIRST_LOG);
-	const below = Math.min(Math.floor(place), BITS_PER_WORD.length - 2);
-	const [low = 0, high = 0] = BITS_PER_WORD.slice(below);
+	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
+	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
+	const [low = 0, high = 0] = BITS_PER_WORD.slice(index);
 	const { fusedMultiplyAdd, lanes, independentLanes } = variantOf(kernel);
 	const isTabled = length <= longestWithTabledWeights({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
-	const more = (isTabled ? BITS_MORE_TABLED : 0) - (fusedMultiplyAdd ? 0 : BITS_WITHOUT_FUSED) - (BITS_LESS[oddPart(length)] ?? 0);
-	const bits = low + (high - low) * (place - below) + more;
+	const adjustment =
+		(isTabled ? TABLED_WEIGHTS_BONUS : 0) - (fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) - (ODD_PART_PENALTY[oddPart(length)] ?? 0);
+	const bits = low + (high - low) * (position - index) + adjustment;
 	return Math.floor(bits * length);
 }
 
+/** Divides out all factors of 2. */
 function oddPart(length: number): number {
-	let odd = length;
-	while (odd % 2 === 0) odd /= 2;
-	return odd;
+	return length % 2 === 0 ? oddPart(length / 2) : length;
 }
 
-/** The shortest transform for an exponent, in words. Sums of `products` products need more room: a quarter of a bit per word for each doubling. */
+/** The shortest length for an exponent. If results are sums of several `products`, each doubling of those costs a quarter of a bit per word. */
 export function lengthFor(exponent: number, kernel?: KernelName, products = 1): number {
 	const length = LENGTHS.find((candidate) => largestExponent(candidate, kernel) - (candidate * Math.log2(products)) / 4 >= exponent);
 	if (length === undefined) throw new RangeError(`2^${exponent} - 1 is too large for any transform here`);

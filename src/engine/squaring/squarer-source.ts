@@ -1,64 +1,66 @@
-// Creates the squarers for tests: at first the fastest one, a safer one after an error, and a different one to confirm a prime. They use the fastest
-// shapes measured on this machine, or BigInt for small exponents and if no kernel works.
+// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates the fastest one for normal work, a safer one after
+// an error, and a different one to confirm a prime.
+//
+// A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and its shape (arrangement of the data). For long work,
+// the factory first measures which kernel and shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
-import { isNative, type KernelName } from "../kernel/variants.ts";
+import { isNative, type KernelName, lanesOf } from "../kernel/variants.ts";
 import { SMALLEST_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
-import { LENGTHS, LONGEST } from "../transform/shape.ts";
+import { isSameShape, LENGTHS, LONGEST, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
-import { hasLength, lengthFor, nextLength } from "./lengths.ts";
-import { type PlanEntry, type PlanFile, shapeFor } from "./plan.ts";
-import { usefulThreads } from "./default-shape.ts";
+import { supportsLength, lengthFor, nextLength } from "./lengths.ts";
+import type { PlanFile } from "./plan.ts";
+import { defaultShape, usefulThreads } from "./default-shape.ts";
 import type { TrustedKernels } from "./self-check.ts";
 import { type Squarer, SLOTS_PER_COEFFICIENT } from "./squarer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
 import { timeSquarer, tune, TUNE_MODULE } from "./tune.ts";
 
-/** The cause of an error, and the number of errors since the last verified progress. */
+/** The cause of an error, and the number of errors since the last check that passed. */
 export interface RunError {
 	readonly cause: "round-off" | "check";
-	readonly repeated: number;
+	readonly errorsInARow: number;
 }
 
 /** What the caller of fastest() will do with the squarer. */
 interface IntendedUse {
-	/** Squarings that it will do. Only for many are measurements worthwhile. Default: 0. */
+	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
 	readonly iterations?: number;
 	/** Called regularly during a measurement, which ends if this rejects. */
 	readonly pause: Pause;
-	/** Places in its memory for other residues, which it can multiply by (see Squarer). Default: 0. */
+	/** The number of slots, which store other residues to multiply by. Default: 0. */
 	readonly slots?: number;
-	/** The largest number of coefficients of polynomials that it will multiply. Default: 0. */
+	/** The maximum number of coefficients in a product of polynomials. Default: 0. */
 	readonly coefficients?: number;
 }
 
 /** With BigInt, the exponents are so small that the memory hardly matters. */
-const EXACT_SLOTS = 500;
+const BIGINT_SLOTS = 500;
 
-/** A measurement takes as long as this many squarings, but at least LEAST_TUNING_MS. It may use TUNING_SHARE of a length's time. */
+/** A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. It may take up TUNING_SHARE of the work requested for a length. */
 const TUNING_SQUARINGS = 700;
-const LEAST_TUNING_MS = 100;
+const MIN_TUNING_MS = 100;
 const TUNING_SHARE = 0.01;
-/** Milliseconds of a short measurement, which only decides how deep trial factoring goes. */
-const BRIEF_MS = 5;
-/** Measurements of a length in one process, if no two in a row agree. */
-const MOST_MEASUREMENTS = 4;
-/** A squaring takes about this time for each word. */
+/** The duration of the quick timing in msPerIteration(), which is used only for estimates. */
+const QUICK_TIMING_MS = 5;
+/** How often one process measures a length, if no two results in a row agree. */
+const MAX_MEASUREMENTS = 4;
+/** The approximate time of a squaring, per word of the transform. */
 const NS_PER_WORD = 2.5;
-/** Up to this exponent, a measurement is so short that it does not need a thread. */
-const LARGEST_TUNED_IN_PLACE = 100_000;
-/** After this many errors in a row, only exact arithmetic is used, if the exponent is small enough. */
-const EXACT_AFTER = 6;
-const LARGEST_EXACT_EXPONENT = 300_000;
+const MAX_EXPONENT_TUNED_WITHOUT_THREAD = 100_000;
+/** After this many errors in a row, exponents that are small enough switch to BigInt. */
+const ERRORS_BEFORE_BIGINT = 6;
+const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
 
 /** Reading and saving a residue takes as much additional memory as this many slots. */
-const READING_AREAS = 4;
+const SLOTS_FOR_READING = 4;
 /** WebAssembly kernels have addresses of 32 bits, and V8 allocates at most 16 GiB. There must be room for a longer transform after an error. */
-const LARGEST_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as const;
+const MAX_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as const;
 /** More slots would save almost no time. */
-const MOST_SLOTS = 5_000;
+const MAX_SLOTS = 5_000;
 
 interface Choice {
 	readonly length: number;
@@ -81,8 +83,9 @@ interface SquarerSourceOptions {
 
 export class SquarerSource {
 	readonly #options: SquarerSourceOptions;
-	readonly #measurements = new Map<number, number>();
-	readonly #requested = new Map<number, number>();
+	/** For each transform length: how often this process has measured it, and how many squarings have been requested with it. */
+	readonly #measurementCounts = new Map<number, number>();
+	readonly #requestedSquarings = new Map<number, number>();
 
 	constructor(options: SquarerSourceOptions) {
 		this.#options = options;
@@ -90,9 +93,9 @@ export class SquarerSource {
 
 	/** Returns the fastest squarer, after measurements if they are worthwhile. Rejects with EngineError if the exponent is too large. */
 	async fastest(exponent: number, { iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse): Promise<Squarer> {
-		if (this.#isExact(exponent)) return new BigIntSquarer(exponent, slots);
+		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const length = this.#lengthFor(exponent, coefficients);
-		this.#requested.set(length, (this.#requested.get(length) ?? 0) + iterations);
+		this.#requestedSquarings.set(length, (this.#requestedSquarings.get(length) ?? 0) + iterations);
 		await this.#tune(exponent, length, pause);
 		return this.#create(exponent, { length, slots, coefficients });
 	}
@@ -100,46 +103,43 @@ export class SquarerSource {
 	/** Measures shapes until two measurements in a row agree, as long as this takes only a small share of the requested squarings. */
 	async #tune(exponent: number, length: number, pause: Pause): Promise<void> {
 		for (;;) {
-			const known = this.#measured(length);
-			const timings = (this.#measurements.get(length) ?? 0) + 1;
-			const isWorthIt = (this.#requested.get(length) ?? 0) >= timings * fewestTunedSquarings(length);
-			if (known?.isSettled === true || timings > MOST_MEASUREMENTS || !isWorthIt) return;
+			const known = this.#options.plans.find(length, this.#options.threads);
+			const attemptNumber = (this.#measurementCounts.get(length) ?? 0) + 1;
+			const isWorthIt = (this.#requestedSquarings.get(length) ?? 0) >= attemptNumber * minSquaringsForTuning(length);
+			if (known?.isSettled === true || attemptNumber > MAX_MEASUREMENTS || !isWorthIt) return;
 			const options = { threads: this.#options.threads, kernels: this.#kernelsToMeasure(length), known };
-			const isLong = exponent > LARGEST_TUNED_IN_PLACE;
+			const isLong = exponent > MAX_EXPONENT_TUNED_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
-			this.#measurements.set(length, entry.wasBusy === true ? MOST_MEASUREMENTS : timings);
+			// On a busy machine, more measurements are pointless, and the result must not replace an earlier one.
+			this.#measurementCounts.set(length, entry.wasBusy === true ? MAX_MEASUREMENTS : attemptNumber);
 			if (entry.wasBusy !== true || known === undefined) await this.#options.plans.add(entry);
 		}
-	}
-
-	#measured(length: number): PlanEntry | undefined {
-		return this.#options.plans.plan.find((entry) => entry.length === length && entry.threads === this.#options.threads);
 	}
 
 	/** The time of one squaring on this machine, from the saved measurements or from a short new one. */
 	msPerIteration(exponent: number): number {
 		const length = this.#lengthFor(exponent);
-		const known = this.#measured(length);
+		const known = this.#options.plans.find(length, this.#options.threads);
 		if (known !== undefined) return known.msPerIteration;
 		const squarer = this.#create(exponent, { length, slots: 0 });
-		const ms = timeSquarer(squarer, BRIEF_MS);
+		const ms = timeSquarer(squarer, QUICK_TIMING_MS);
 		squarer.close();
 		return ms;
 	}
 
-	/** The number of slots that fit into the allowed memory for every use. */
+	/** The maximum number of slots that fit into the allowed memory, found by binary search. */
 	slotsFor(exponent: number): number {
-		if (this.#isExact(exponent)) return EXACT_SLOTS;
-		let most = 0;
-		let tooMany = MOST_SLOTS + 1;
-		for (let slots = MOST_SLOTS; most + 1 < tooMany; slots = Math.floor((most + tooMany) / 2)) {
-			if (this.#fits(exponent, slots)) most = slots;
+		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
+		let fitting = 0;
+		let tooMany = MAX_SLOTS + 1;
+		for (let slots = MAX_SLOTS; fitting + 1 < tooMany; slots = Math.floor((fitting + tooMany) / 2)) {
+			if (this.#fits(exponent, slots)) fitting = slots;
 			else tooMany = slots;
 		}
-		return most;
+		return fitting;
 	}
 
-	/** Whether the slots fit for every length that may be used. More coefficients need a longer transform. */
+	/** Whether the slots fit with every length that may be used. More slots allow longer polynomials, which need a longer transform. */
 	#fits(exponent: number, slots: number): boolean {
 		const coefficients = Math.ceil(slots / SLOTS_PER_COEFFICIENT);
 		const shortest = this.#lengthFor(exponent);
@@ -147,35 +147,38 @@ export class SquarerSource {
 		return LENGTHS.filter((length) => length >= shortest && length <= longest).every((length) => {
 			const settings = this.#settingsFor({ length, slots, coefficients });
 			const { bytes, slotBytes } = layOut(settings);
-			const largest = LARGEST_MEMORY_BYTES[isNative(settings.kernel) ? "native" : "webAssembly"];
-			return bytes + READING_AREAS * slotBytes <= Math.min(this.#options.memoryBytes ?? 0, largest);
+			const maxBytes = MAX_MEMORY_BYTES[isNative(settings.kernel) ? "native" : "webAssembly"];
+			return bytes + SLOTS_FOR_READING * slotBytes <= Math.min(this.#options.memoryBytes ?? 0, maxBytes);
 		});
 	}
 
-	/** Returns a squarer for repeating work after an error: at first with new tables only, then with another kernel or length. */
-	safer(failed: Squarer, { cause, repeated }: RunError): Squarer {
+	/**
+	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer transform. After a failed check it tries a fresh
+	 * copy first, then another kernel, then longer transforms.
+	 */
+	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
 		if (length === 0) return failed;
-		if (repeated >= EXACT_AFTER && exponent <= LARGEST_EXACT_EXPONENT) return new BigIntSquarer(exponent, slots);
+		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) return new BigIntSquarer(exponent, slots);
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
-		if (repeated === 1) return this.#create(exponent, { length, slots, coefficients });
+		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
 		// Only WebAssembly kernels support all lengths, so machine code is never the second choice.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
-		const isNextKernel = repeated === 2 && other !== undefined;
+		const isNextKernel = errorsInARow === 2 && other !== undefined;
 		return this.#create(exponent, { length: isNextKernel ? length : nextLength(length), slots, coefficients, kernel: other });
 	}
 
-	/** Returns a squarer with a longer transform, so that it makes other errors, to confirm a prime. */
+	/** Returns a squarer with the next longer transform. It will not make the same errors, so it can confirm a result. */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
 		return this.#create(exponent, { length: nextLength(transformLength), slots });
 	}
 
-	#isExact(exponent: number): boolean {
+	#usesBigInt(exponent: number): boolean {
 		return exponent < SMALLEST_TRANSFORM_EXPONENT || this.#options.kernels.first === undefined;
 	}
 
 	#lengthFor(exponent: number, coefficients = 0): number {
-		// In the second stage of P-1, one of two polynomials has at most half as many coefficients. So that many products add up to one of the result.
+		// A coefficient of a product is a sum of up to this many products, because the shorter polynomial has at most half of the coefficients.
 		const products = Math.max(1, coefficients / 2);
 		try {
 			return lengthFor(exponent, this.#options.kernels.first, products);
@@ -187,22 +190,24 @@ export class SquarerSource {
 	/** The kernels to measure for this length. If the first kernel was chosen by name or is machine code, it is the only one. */
 	#kernelsToMeasure(length: number): readonly KernelName[] {
 		const { kernels, isNamed = false } = this.#options;
-		const able = kernels.usable.filter((kernel) => hasLength(kernel, length));
-		return able[0] === kernels.first && (isNamed || isNative(able[0] ?? "")) ? able.slice(0, 1) : able;
+		const capable = kernels.usable.filter((kernel) => supportsLength(kernel, length));
+		return capable[0] === kernels.first && (isNamed || isNative(capable[0] ?? "")) ? capable.slice(0, 1) : capable;
 	}
 
-	/** The measured shape is the fastest for squarings. Polynomials use the default shape, so that the memory is known in advance. */
-	#settingsFor({ length, slots, coefficients = 0, kernel: wanted }: Choice) {
-		const { threads, kernels } = this.#options;
-		const measured = coefficients > 0 ? undefined : this.#measured(length);
-		const known = measured !== undefined && kernels.usable.includes(measured.kernel) ? measured.kernel : undefined;
-		const kernel = wanted ?? known ?? kernels.fastestFor(length) ?? "wasm-128";
-		return { shape: shapeFor(length, { threads, kernel, measured }), kernel, threads: usefulThreads(length, threads), slots, coefficients };
+	/** Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so that their memory is known in advance. */
+	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: Choice) {
+		const { kernels, plans } = this.#options;
+		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
+		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
+		const kernel = requestedKernel ?? measuredKernel ?? kernels.fastestFor(length) ?? "wasm-128";
+		const threads = usefulThreads(length, this.#options.threads);
+		const measuredShape = shapesFor(length, lanesOf(kernel)).find((shape) => measured?.kernel === kernel && isSameShape(shape, measured));
+		return { shape: measuredShape ?? defaultShape(length, kernel, threads), kernel, threads, slots, coefficients };
 	}
 
 	#create(exponent: number, choice: Choice): Squarer {
 		const { length, slots, coefficients = 0 } = choice;
-		if (this.#isExact(exponent)) return new BigIntSquarer(exponent, slots);
+		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const settings = this.#settingsFor(choice);
 		const { kernel, shape } = settings;
 		if (!this.#options.kernels.passesCheck(kernel, shape, coefficients > 0)) {
@@ -218,7 +223,7 @@ export class SquarerSource {
 	}
 }
 
-/** The number of squarings for which a measurement is worthwhile. The default shape is almost as fast as the best one. */
-function fewestTunedSquarings(length: number): number {
-	return Math.max(TUNING_SQUARINGS, (LEAST_TUNING_MS * 1e6) / (NS_PER_WORD * length)) / TUNING_SHARE;
+/** The number of squarings from which a measurement pays off. It is large, because the default shape is almost as fast as the best one. */
+function minSquaringsForTuning(length: number): number {
+	return Math.max(TUNING_SQUARINGS, (MIN_TUNING_MS * 1e6) / (NS_PER_WORD * length)) / TUNING_SHARE;
 }

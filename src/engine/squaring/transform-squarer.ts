@@ -1,5 +1,6 @@
-// Squares residues modulo 2^p - 1 with the weighted transform of Crandall and Fagin (1994). The results are exact as long as takeRoundOff() returns
-// less than 0.4. No method waits for the event loop.
+// The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It splits a number into words and squares it with a
+// floating-point Fourier transform: the weighted transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this file
+// converts between its words and bytes or BigInts. Results are exact as long as takeRoundOff() stays below 0.4. All methods block.
 import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";
@@ -12,8 +13,9 @@ interface TransformOptions extends Omit<TransformSettings, "exponents"> {
 	readonly kernel: KernelName;
 }
 
-/** For smaller exponents, unused memory is small compared with the process itself. */
-const SMALLEST_TIDIED_EXPONENT = 5_000_000;
+/** For smaller exponents, the garbage is small compared with the process itself. */
+const MIN_EXPONENT_FOR_GC = 5_000_000;
+/** Conversions to and from BigInt go through hexadecimal strings, so they are done in pieces of this size to save memory. */
 const PIECE_BYTES = 2 ** 22;
 
 export class TransformSquarer extends Transform implements Squarer {
@@ -30,15 +32,14 @@ export class TransformSquarer extends Transform implements Squarer {
 		this.restore(this.digitsOf(residue));
 	}
 
-	/** Converts large residues in pieces, because each piece is written in hexadecimal on the way. */
 	read(): bigint {
 		const bytes = this.readBytes();
-		this.#tidy();
+		this.#freeTemporaries();
 		let residue = 0n;
 		for (let end = bytes.length; end > 0; end -= PIECE_BYTES) {
 			const piece = bytes.subarray(Math.max(0, end - PIECE_BYTES), end);
 			residue = (residue << BigInt(8 * piece.length)) | bytesToBigInt(piece);
-			this.#tidy();
+			this.#freeTemporaries();
 		}
 		return residue;
 	}
@@ -48,10 +49,8 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 
 	save(spent?: Digits): Digits {
-		this.#tidy();
-		const [words] = this.readWords(spent === undefined ? undefined : [spent]);
-		if (words === undefined) throw new RangeError("a transform without a residue");
-		return words;
+		this.#freeTemporaries();
+		return this.readWords(spent && [spent])[0]!;
 	}
 
 	restore(digits: Digits): void {
@@ -59,8 +58,8 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 
 	digitsOf(residue: Residue): Digits {
-		const bytes = typeof residue === "bigint" ? this.#bytesOfNumber(residue) : residue;
-		this.#tidy();
+		const bytes = typeof residue === "bigint" ? this.#bigIntToBytes(residue) : residue;
+		this.#freeTemporaries();
 		return wordsOfBytes(bytes, this.exponent, this.transformLength);
 	}
 
@@ -69,8 +68,7 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 
 	squareMinusTwo(count: number, shift: number): number {
-		const [last = 0] = this.squareShifted(count, [shift]);
-		return last;
+		return this.squareShifted(count, [shift])[0]!;
 	}
 
 	multiply(digits: Digits): void {
@@ -79,10 +77,10 @@ export class TransformSquarer extends Transform implements Squarer {
 
 	override close(): void {
 		super.close();
-		this.#tidy();
+		this.#freeTemporaries();
 	}
 
-	#bytesOfNumber(residue: bigint): Uint8Array {
+	#bigIntToBytes(residue: bigint): Uint8Array {
 		if (residue < 0n || residue >> BigInt(this.exponent) !== 0n) throw new RangeError(`not a residue modulo 2^${this.exponent} - 1`);
 		const bytes = new Uint8Array(Math.ceil(this.exponent / 8));
 		for (let start = 0, rest = residue; rest > 0n; start += PIECE_BYTES, rest >>= BigInt(8 * PIECE_BYTES)) {
@@ -92,15 +90,15 @@ export class TransformSquarer extends Transform implements Squarer {
 		return bytes;
 	}
 
-	/** Reading and writing a residue leaves as much unused memory as the transform has, so it is freed at once. */
-	#tidy(): void {
-		if (this.exponent >= SMALLEST_TIDIED_EXPONENT) collectGarbage();
+	/** Converting a residue leaves as much garbage as the transform has memory, so it is collected at once. */
+	#freeTemporaries(): void {
+		if (this.exponent >= MIN_EXPONENT_FOR_GC) collectGarbage();
 	}
 }
 
 /**
- * Squares several residues at once, each modulo a different 2^p - 1, one in each lane of the vectors. This increases the throughput but not the
- * speed of a single test. All residues have the same transform length. The methods correspond to those of Squarer.
+ * Squares several residues at once, each modulo a different 2^p - 1, one in each SIMD lane. This increases the throughput but not the speed of a
+ * single test. All residues have the same transform length. The methods correspond to those of Squarer.
  */
 export class LaneSquarer extends Transform {
 	readonly exponents: readonly number[];

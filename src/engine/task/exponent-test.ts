@@ -1,5 +1,6 @@
-// The whole test of one exponent in a compute process: the search for factors, then the test from its start or from a save, then the proof. A
-// number is reported as prime only if two runs with different shifts and transforms agree.
+// Everything that a compute process does to test one number 2^p - 1: it searches for a factor, runs the primality test from the start or from a save
+// (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). An apparent prime is
+// confirmed by a second, independent LL run with another transform length.
 import {
 	EngineError,
 	type FactoredResult,
@@ -10,15 +11,15 @@ import {
 	type TestRequest,
 	UNRELIABLE,
 } from "../engine.ts";
-import type { SearchWork } from "../factoring/factor-search.ts";
+import type { FactoringContext } from "../factoring/factor-search.ts";
 import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { residueFolder } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
-import { saveName, type SaveStore, SHORT_TEST_SECONDS, storeIn } from "../saves/saves.ts";
+import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
-import { residueResult, wholeTest } from "../sequence/sequence.ts";
+import { residueResult, fullTestIterations } from "../sequence/sequence.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { rm } from "../../platform/retrying-files.ts";
@@ -28,22 +29,21 @@ export interface TestOrder extends TestRequest {
 	readonly exponent: number;
 }
 
-/** What a test needs, and whom it informs. */
-export interface TestWork extends SearchWork {
+export interface TestContext extends FactoringContext {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/** Smaller exponents are tested within seconds and almost without a search for factors, so that their overall progress is not reported. */
-const LEAST_OVERALL_EXPONENT = 100_000;
+/** Smaller exponents are tested within seconds, so their overall progress is not reported. */
+const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
 /** If none of this many further runs agrees with an earlier one, the machine is considered unreliable. */
-const MOST_CONFIRMATIONS = 5;
+const MAX_CONFIRMATIONS = 5;
 
 /** One run of a test: the first one, or another one that confirms a prime. */
 interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
 	readonly squarer: Squarer;
-	/** Distinguishes the saves of this run from those of the first run of the whole test. */
+	/** Appended to the name of this run's saves. It is empty for the first run of a full test. */
 	readonly suffix: string;
 	readonly isConfirmation?: true;
 }
@@ -51,80 +51,79 @@ interface Run {
 /** The methods reject with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the test. */
 export class ExponentTest {
 	readonly #order: TestOrder;
-	readonly #work: TestWork;
+	readonly #context: TestContext;
 	readonly #kind: TestKind;
-	/** Whether all squarings of the test were requested. Only then is it worthwhile to search for factors, and possible to make a proof. */
-	readonly #isWhole: boolean;
+	/** False if only the first squarings were requested. There is then no factoring and no proof. */
+	readonly #isFullTest: boolean;
 	readonly #estimate: ProgressEstimate | undefined;
+	/** The saves of all runs so far, which are removed together at the end. */
 	readonly #stores: SaveStore[] = [];
 	#prover: Prover | undefined;
 
-	constructor(order: TestOrder, work: TestWork) {
+	constructor(order: TestOrder, context: TestContext) {
 		this.#order = order;
-		this.#work = work;
+		this.#context = context;
 		this.#kind = order.kind ?? "LL";
-		this.#isWhole = order.iterations === undefined;
+		this.#isFullTest = order.iterations === undefined;
 		const { exponent, factorFirst = true } = order;
-		const { factoring, squarers, onOverall } = work;
-		if (onOverall === undefined || !this.#isWhole || exponent < LEAST_OVERALL_EXPONENT) return;
-		const before = factorFirst ? factoring.expected(exponent, squarers.slotsFor(exponent)) : [];
-		this.#estimate = new ProgressEstimate(exponent, [...before, [this.#kind, factoring.costs.testSeconds(exponent)]], onOverall);
+		const { factoring, squarers, onOverall } = context;
+		if (onOverall === undefined || !this.#isFullTest || exponent < MIN_EXPONENT_FOR_ESTIMATE) return;
+		const factoringStages = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent)) : [];
+		this.#estimate = new ProgressEstimate(exponent, [...factoringStages, [this.#kind, factoring.costs.testSeconds(exponent)]], onOverall);
 	}
 
 	/** Searches for a factor by trial factoring and P-1, as far as that is worthwhile. Returns undefined if none was found or requested. */
 	async findFactor(): Promise<FactoredResult | undefined> {
 		const { exponent, factorFirst = true, triedElsewhere } = this.#order;
-		const { factoring, signal } = this.#work;
+		const { factoring, signal } = this.#context;
 		// Once the test itself has begun, a search for factors is no longer worthwhile.
-		if (!factorFirst || !this.#isWhole || this.#storeFor("")?.isThere === true) return undefined;
+		if (!factorFirst || !this.#isFullTest || this.#storeFor("")?.exists === true) return undefined;
 		const started = now();
 		const found = (factor: bigint) => ({ exponent, prime: false, factor: `${factor}`, seconds: (now() - started) / 1_000 }) as const;
 		if (triedElsewhere !== undefined) await factoring.recordElsewhere(exponent, triedElsewhere);
 		const toK = factoring.trialLimit(exponent);
-		const small = await factoring.find({ exponent, toK }, signal, (k) => this.#estimate?.reached("TF", k / toK));
-		if (small !== undefined) return found(small);
-		const bounds = await factoring.chooseBounds(exponent, this.#work.squarers.slotsFor(exponent));
+		const trialFactor = await factoring.trialFactor({ exponent, toK }, signal, (k) => this.#estimate?.update("TF", k / toK));
+		if (trialFactor !== undefined) return found(trialFactor);
+		const bounds = await factoring.chooseBounds(exponent, this.#context.squarers.slotsFor(exponent));
 		if (bounds.b1 === 0) return undefined;
 		const { searchPMinusOne } = await import("../factoring/p-minus-1.ts");
-		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, { ...this.#work, onProgress: this.#report });
-		if (factor === undefined) {
-			await factoring.recordBounds(exponent, bounds);
-			return undefined;
-		}
-		await factoring.forget(exponent);
-		return { ...found(factor), transformLength, ...bounds };
+		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, { ...this.#context, onProgress: this.#onProgress });
+		if (factor === undefined) await factoring.recordBounds(exponent, bounds);
+		else await factoring.removeProgress(exponent);
+		return factor === undefined ? undefined : { ...found(factor), transformLength, ...bounds };
 	}
 
-	/** Does the test itself, with its confirmation and proof. */
+	/** Runs the primality test itself, including the confirmation of a prime and the proof. */
 	async test(): Promise<ResidueResult> {
-		const { exponent, iterations = wholeTest(exponent, this.#kind), confirm = true, factorFirst = true } = this.#order;
-		const { dataDir, signal, squarers, factoring } = this.#work;
+		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true, factorFirst = true } = this.#order;
+		const { dataDir, signal, squarers, factoring } = this.#context;
 		this.#prover = await this.#createProver();
 		const squarer = await squarers.fastest(exponent, { iterations, pause: pauseUnlessAborted(signal) });
-		const suffix = this.#isWhole ? "" : `-${iterations}`;
+		const suffix = this.#isFullTest ? "" : `-${iterations}`;
 		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, squarer, suffix });
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
 		const isUnconfirmed = first.prime && !confirm;
+		// If the first run turned out to be wrong, its residues cannot give a valid proof.
 		const proof = result.res64 === first.res64 ? await this.#prover?.prove(residue) : undefined;
-		// An earlier request may have kept residues for a proof that is no longer wanted.
-		if (this.#prover === undefined && this.#isWhole && this.#kind === "PRP" && dataDir !== null)
+		// An earlier request may have stored residues for a proof that is no longer wanted.
+		if (this.#prover === undefined && this.#isFullTest && this.#kind === "PRP" && dataDir !== null)
 			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
-		// The last save of a longer test is kept, so that its result cannot be lost.
+		// The final save of a long test stays on disk, so that its result cannot be lost.
 		if (result.seconds < SHORT_TEST_SECONDS && !isUnconfirmed) for (const store of this.#stores) await store.remove();
-		if (factorFirst && this.#isWhole) await factoring.forget(exponent);
+		if (factorFirst && this.#isFullTest) await factoring.removeProgress(exponent);
 		return { ...result, ...(proof === undefined ? {} : { proof }), ...(isUnconfirmed ? { isUnconfirmed } : {}) };
 	}
 
-	/** Repeats the test of an apparent prime. If a repetition finds it composite, more runs follow until two results agree. */
+	/** Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same final residue of a composite number. */
 	async #confirmPrime(first: ResidueResult): Promise<ResidueResult> {
 		const { exponent } = this.#order;
 		const residues = new Set<string>();
 		let { seconds, errors, failedChecks = 0 } = first;
-		for (let attempt = 1; attempt <= MOST_CONFIRMATIONS; attempt++) {
+		for (let attempt = 1; attempt <= MAX_CONFIRMATIONS; attempt++) {
 			const { result } = await this.#run({
 				kind: "LL",
-				iterations: wholeTest(exponent, "LL"),
-				squarer: this.#work.squarers.different(exponent, first.transformLength),
+				iterations: fullTestIterations(exponent, "LL"),
+				squarer: this.#context.squarers.different(exponent, first.transformLength),
 				suffix: `-confirm${attempt}`,
 				isConfirmation: true,
 			});
@@ -134,38 +133,39 @@ export class ExponentTest {
 			if (result.prime) return { ...first, errors, failedChecks, seconds };
 			errors++;
 			failedChecks++;
-			this.#work.onError(`M${exponent}: one run says prime, another ${result.res64}`);
+			this.#context.onWarning(`M${exponent}: one run says prime, another ${result.res64}`);
 			if (residues.has(result.res64)) return { ...result, errors, failedChecks, seconds };
 			residues.add(result.res64);
 		}
-		throw new EngineError(`M${exponent}: no two of ${MOST_CONFIRMATIONS + 1} runs agree: ${UNRELIABLE}`);
+		throw new EngineError(`M${exponent}: no two of ${MAX_CONFIRMATIONS + 1} runs agree: ${UNRELIABLE}`);
 	}
 
-	/** Makes one run, from its save if there is one. residue: the final one, without its shift. */
+	/** Performs one run, resuming from its save if there is one. Also returns the complete final residue, for the proof. */
 	async #run({ kind, iterations, squarer, suffix, isConfirmation }: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
 		const { exponent } = this.#order;
 		const store = this.#storeFor(suffix);
 		const saved = await store?.read({ exponent, kind, iterations });
-		const { iteration } = saved?.state.current ?? { iteration: 0 };
-		if (saved !== undefined) this.#estimate?.resumed(isConfirmation ? "confirmation" : kind, saved.history.seconds);
+		const iteration = saved?.state.current.iteration ?? 0;
+		if (saved !== undefined) this.#estimate?.resume(isConfirmation ? "confirmation" : kind, saved.history.seconds);
 		const residues = kind === "PRP" ? this.#prover?.residuesFrom(iteration) : undefined;
 		const start = { squarer, iterations, resume: saved?.state };
 		const sequence = kind === "LL" ? new LucasLehmer(start) : new ProbablePrime({ ...start, residues });
 		const { history, save } = await runSequence(sequence, {
-			...this.#work,
+			...this.#context,
 			store: store && {
 				write: async (state) => {
+					// A test that resumes from this save will not compute the proof's earlier residues again.
 					await residues?.flush();
 					await store.write(state);
 				},
 			},
 			history: saved?.history,
-			onProgress: (progress) => this.#report(isConfirmation === true ? { ...progress, isConfirmation } : progress),
+			onProgress: (progress) => this.#onProgress(isConfirmation === true ? { ...progress, isConfirmation } : progress),
 		});
 		const last = sequence.result();
 		const { transformLength } = sequence.squarer;
 		const result = residueResult(last, { exponent, kind, iterations, transformLength, ...history });
-		// The result of a long test must survive this process, and so must the first result of a prime until it is confirmed.
+		// Saves the final state if it would be expensive to lose: after a long test, or for a prime that awaits confirmation.
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
 		sequence.squarer.close();
 		return { result, residue: last.residue };
@@ -174,23 +174,23 @@ export class ExponentTest {
 	/** Returns undefined if no proof was requested or none can be made. */
 	async #createProver(): Promise<Prover | undefined> {
 		const { exponent, proof } = this.#order;
-		const { dataDir } = this.#work;
-		if (proof === undefined || this.#kind !== "PRP" || !this.#isWhole || dataDir === null) return undefined;
+		const { dataDir } = this.#context;
+		if (proof === undefined || this.#kind !== "PRP" || !this.#isFullTest || dataDir === null) return undefined;
 		const { Prover } = await import("../proof/prover.ts");
-		return new Prover(exponent, proof, { ...this.#work, dataDir, onProgress: this.#report });
+		return new Prover(exponent, proof, { ...this.#context, dataDir, onProgress: this.#onProgress });
 	}
 
 	#storeFor(suffix: string): SaveStore | undefined {
-		const { dataDir, onError } = this.#work;
-		const store = storeIn(dataDir, `${saveName(this.#order.exponent, this.#kind)}${suffix}`, onError);
+		const { dataDir, onWarning } = this.#context;
+		const store = saveStoreFor(dataDir, `${saveName(this.#order.exponent, this.#kind)}${suffix}`, onWarning);
 		if (store !== undefined) this.#stores.push(store);
 		return store;
 	}
 
-	readonly #report = (progress: TestProgress): void => {
-		this.#work.onProgress(progress);
+	readonly #onProgress = (progress: TestProgress): void => {
+		this.#context.onProgress(progress);
 		const { kind, iteration, iterations, isConfirmation } = progress;
 		// The verification of the new proof is not a stage of the test.
-		if (kind !== "verify" && kind !== "cert") this.#estimate?.reached(isConfirmation ? "confirmation" : kind, iteration / iterations);
+		if (kind !== "verify" && kind !== "cert") this.#estimate?.update(isConfirmation ? "confirmation" : kind, iteration / iterations);
 	};
 }

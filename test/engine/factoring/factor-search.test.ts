@@ -9,38 +9,38 @@ import { searchPMinusOne } from "../../../src/engine/factoring/p-minus-1.ts";
 import type { Bounds } from "../../../src/engine/factoring/p-minus-1-bound.ts";
 import { doneUpTo, StageTwo } from "../../../src/engine/factoring/stage-two.ts";
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
-import type { Work } from "../../../src/engine/sequence/sequence-run.ts";
+import type { WorkContext } from "../../../src/engine/sequence/sequence-run.ts";
 import { gcd } from "../../../src/engine/integers/half-gcd.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
 import { createSquarer } from "../squaring/create-squarer.ts";
 import { leastCommonMultiple, primePowers, residueBytes } from "../reference.ts";
 import { exact } from "../squaring/exact-source.ts";
-import { factorOf, promisedFactors } from "./known-factors.ts";
+import { candidateFor, promisedFactors } from "./known-factors.ts";
 
 let dataDir = "";
 
 interface Settings {
-	readonly squarers?: Work["squarers"];
-	readonly options?: Partial<Pick<Work, "dataDir" | "signal">>;
+	readonly squarers?: WorkContext["squarers"];
+	readonly options?: Partial<Pick<WorkContext, "dataDir" | "signal">>;
 	readonly onSquarings?: (count: number) => void;
-	readonly onError?: (line: string) => void;
+	readonly onWarning?: (line: string) => void;
 }
 
 /** b1 alone, or both bounds. */
 async function find(exponent: number, bounds: number | Bounds, settings: Settings = {}): Promise<bigint | undefined> {
-	const { squarers = exact, options = {}, onSquarings = () => {}, onError = () => {} } = settings;
+	const { squarers = exact, options = {}, onSquarings = () => {}, onWarning = () => {} } = settings;
 	const { signal } = new AbortController();
 	const { b1, b2 } = typeof bounds === "number" ? { b1: bounds, b2: 0 } : bounds;
 	const { factor } = await searchPMinusOne(
 		exponent,
 		{ b1, b2 },
-		{ dataDir: null, saveEveryMs: Number.POSITIVE_INFINITY, signal, squarers, onProgress: () => {}, onSquarings, onError, ...options },
+		{ dataDir: null, saveIntervalMs: Number.POSITIVE_INFINITY, signal, squarers, onProgress: () => {}, onSquarings, onWarning, ...options },
 	);
 	return factor;
 }
 
-function from(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): Work["squarers"] {
+function from(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): WorkContext["squarers"] {
 	return {
 		fastest: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots, wanted.coefficients)),
 		slotsFor: () => slots,
@@ -106,7 +106,7 @@ describe("stage 1 of P-1", () => {
 		expect(tried).toBeGreaterThan(20);
 	});
 
-	it("finds nothing where there is nothing, and some where it meets all at once", async () => {
+	it("finds nothing if there is no factor, and a proper factor if the bound covers all at once", async () => {
 		for (const exponent of [3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521])
 			expect(await find(exponent, 400), `M${exponent}`).toBeUndefined();
 		// All factors of M11, 23 and 89, and those of M29.
@@ -122,7 +122,7 @@ describe("stage 1 of P-1", () => {
 		}
 	});
 
-	it("saves when aborted, and goes on from there to the same end", async () => {
+	it("saves when aborted, and resumes from there with the same result", async () => {
 		const exponent = 1213;
 		const b1 = 20_000;
 		const whole = counter();
@@ -152,7 +152,7 @@ describe("stage 1 of P-1", () => {
 		);
 	});
 
-	it("goes back to the last point kept where the round-off was too large, and when all is struck to zero", async () => {
+	it("rolls back to the last verified point if the round-off is too large or the residue becomes zero", async () => {
 		const exponent = 1213;
 		const b1 = 20_000;
 		const expected = await find(exponent, b1);
@@ -160,7 +160,7 @@ describe("stage 1 of P-1", () => {
 		const doubted = new BigIntSquarer(exponent);
 		doubted.takeRoundOff = () => doubts.shift() ?? 0.1;
 		const lines: string[] = [];
-		expect(await find(exponent, b1, { squarers: from(() => doubted), onError: (line) => lines.push(line) })).toBe(expected);
+		expect(await find(exponent, b1, { squarers: from(() => doubted), onWarning: (line) => lines.push(line) })).toBe(expected);
 		expect(lines).toHaveLength(2);
 		const struck = new BigIntSquarer(exponent);
 		let squarings = 0;
@@ -169,7 +169,7 @@ describe("stage 1 of P-1", () => {
 			if (squarings > 12_000 && squarings - bits.length <= 12_000) struck.load(0n);
 			BigIntSquarer.prototype.raise.call(struck, bits);
 		};
-		expect(await find(exponent, b1, { squarers: from(() => struck), onError: (line) => lines.push(line) })).toBe(expected);
+		expect(await find(exponent, b1, { squarers: from(() => struck), onWarning: (line) => lines.push(line) })).toBe(expected);
 		expect(lines[2]).toContain("check failed");
 	});
 });
@@ -179,7 +179,7 @@ describe("both stages of P-1", () => {
 	const exponents = [197, 211, 223, 239, 251, 263, 317, 367, 397, 419, 431, 601, 1213, 2357];
 	const factors = new Map(exponents.map((exponent) => [exponent, smallFactors(exponent)]));
 
-	it("find every factor whose k is smooth to B1 but for one prime up to B2, as the plainest computation does", async () => {
+	it("find every factor whose k is smooth to B1 but for one prime up to B2, like the reference computation", async () => {
 		let promised = 0;
 		await assert(
 			asyncProperty(
@@ -212,12 +212,12 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it("find known factors near 1.2 million with the least bounds that promise them", async () => {
+	it("find known factors near 1.2 million with the smallest sufficient bounds", async () => {
 		const [first, ...others] = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 });
 		for (const row of [first, others.at(-1)]) {
 			if (row === undefined) throw new Error("no known factors");
 			const squarers = from((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
-			expect((await find(row.exponent, row, { squarers })) ?? 1n, JSON.stringify(row)).toBe(factorOf(row));
+			expect((await find(row.exponent, row, { squarers })) ?? 1n, JSON.stringify(row)).toBe(candidateFor(row));
 		}
 	});
 
@@ -267,7 +267,7 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it.each([0, 1, 5, 8])("cover each prime in any block of values, with %i powers kept", async (powers) => {
+	it.each([0, 1, 5, 8])("cover each prime in any block of values, with %i powers cached", async (powers) => {
 		const [b1, b2] = [20, 1_500];
 		// Modulo a prime q = 2r + 1 each square has the order r; and q divides 2^2r - 1.
 		const orders = Array.from({ length: b2 }, (_, i) => i + 1).filter((r) => r > b1 && isPrime(r) && isPrime(2 * r + 1));
@@ -282,7 +282,7 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it.each([100, 500])("go back to the last point kept where the round-off was too large, with %i residues", async (slots) => {
+	it.each([100, 500])("roll back to the last verified point if the round-off is too large, with %i residues", async (slots) => {
 		const exponent = 1213;
 		const bounds = { b1: 100, b2: 300_000 };
 		const expected = await find(exponent, bounds);
@@ -290,11 +290,11 @@ describe("both stages of P-1", () => {
 		const doubts = [0.1, 0.1, 0.45, 0.1, Number.NaN];
 		const doubted = new BigIntSquarer(exponent);
 		doubted.takeRoundOff = () => doubts.shift() ?? 0.1;
-		expect(await find(exponent, bounds, { squarers: from(() => doubted, slots), onError: (line) => lines.push(line) })).toBe(expected);
+		expect(await find(exponent, bounds, { squarers: from(() => doubted, slots), onWarning: (line) => lines.push(line) })).toBe(expected);
 		expect(lines).toHaveLength(2);
 	});
 
-	it("go on from a save of version 0.1.0, however large B2 is", () => {
+	it("resume from a save of version 0.1.0, however large B2 is", () => {
 		const point = { iteration: 30_000, shift: 0, residue: new Uint8Array() };
 		const pairing = { from: 1000, step: 30, reach: 15 };
 		const state = { kind: "P-1 stage 2", exponent: 1213, current: point, verified: point, pairing } as const;
@@ -304,7 +304,7 @@ describe("both stages of P-1", () => {
 		expect(primes).toBe(point.iteration + 1);
 	});
 
-	it("say where there is too little memory", async () => {
+	it("report if there is too little memory", async () => {
 		const squarers = from(() => new BigIntSquarer(1213), 5);
 		await expect(find(1213, { b1: 100, b2: 200 }, { squarers })).rejects.toThrow("more memory");
 	});

@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(dataDir, { recursive: true }));
 
-describe("P-1, remembered", () => {
+describe("the stored progress of P-1", () => {
 	it("keeps its bound when it is interrupted, and is not done twice", async () => {
 		const exponent = 5_000_011;
 		const first = new Factoring(factoringOptions());
@@ -24,13 +24,13 @@ describe("P-1, remembered", () => {
 		expect(bounds.b1).toBeGreaterThan(10_000);
 		expect(bounds.b2).toBeGreaterThan(10 * bounds.b1);
 		const costs = new CostModel();
-		costs.finished({ ...RESULT, exponent, iterations: exponent, seconds: 0.03 * exponent });
+		costs.recordResult({ ...RESULT, exponent, iterations: exponent, seconds: 0.03 * exponent });
 		const second = new Factoring({ ...factoringOptions(), costs });
 		expect(await new Factoring({ ...factoringOptions(), dataDir: null, costs }).chooseBounds(exponent, 500)).not.toEqual(bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual(bounds);
 		await second.recordBounds(exponent, bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual({ b1: 0, b2: 0 });
-		await second.forget(exponent);
+		await second.removeProgress(exponent);
 		expect(await second.chooseBounds(exponent, 500)).not.toEqual({ b1: 0, b2: 0 });
 	});
 });
@@ -39,7 +39,7 @@ it("searches as far on a machine that needs four times as long for everything", 
 	const exponent = 1_000_003;
 	const limitAt = (slowness: number): number => {
 		const costs = new CostModel();
-		costs.finished({ ...RESULT, exponent, iterations: exponent, seconds: 200 * slowness });
+		costs.recordResult({ ...RESULT, exponent, iterations: exponent, seconds: 200 * slowness });
 		let ms = 0;
 		setClock(() => (ms += 10 * slowness));
 		const limit = new Factoring({ ...factoringOptions(), costs }).trialLimit(exponent);
@@ -54,30 +54,30 @@ describe("a range of factors", () => {
 	const exponent = 60_000_359;
 	const signal = new AbortController().signal;
 
-	it("leaves out what lies below it, and says nothing of that", async () => {
+	it("skips the factors below it, and does not record them as tried", async () => {
 		const factoring = new Factoring(factoringOptions());
-		expect(await factoring.find({ exponent, fromK: 5000, toK: 9000 }, signal)).toBeUndefined();
-		expect(await factoring.find({ exponent, toK: 9000 }, signal)).toBe(120_000_719n);
+		expect(await factoring.trialFactor({ exponent, fromK: 5000, toK: 9000 }, signal)).toBeUndefined();
+		expect(await factoring.trialFactor({ exponent, toK: 9000 }, signal)).toBe(120_000_719n);
 	});
 
-	it("and P-1 that others did are not done again, unless they stopped early", async () => {
+	it("is not searched again if that was done elsewhere, nor is P-1 repeated unless its bound was low", async () => {
 		const factoring = new Factoring(factoringOptions());
 		await factoring.recordElsewhere(exponent, { bits: 60, b1: 100, b2: 0 });
-		expect(await factoring.find({ exponent, toK: 9000 }, signal)).toBeUndefined();
+		expect(await factoring.trialFactor({ exponent, toK: 9000 }, signal)).toBeUndefined();
 		expect((await factoring.chooseBounds(exponent, 500)).b1).toBeGreaterThan(10_000);
 		await factoring.recordElsewhere(exponent, { bits: 55, b1: 1_000_000, b2: 0 });
 		expect(await factoring.chooseBounds(exponent, 500)).toEqual({ b1: 0, b2: 0 });
-		await factoring.forget(exponent);
+		await factoring.removeProgress(exponent);
 	});
 
-	it("goes on where it was stopped", async () => {
+	it("resumes where it was stopped", async () => {
 		const range = { exponent, fromK: 1e9, toK: 2e12 };
 		const stop = new AbortController();
 		let reached = 0;
 		let ms = 0;
 		// A clock of its own: the stop comes after a time that is worth a note, and too short for one in which the machine slept.
 		setClock(() => ms);
-		const found = new Factoring(factoringOptions()).find(range, stop.signal, (k) => {
+		const found = new Factoring(factoringOptions()).trialFactor(range, stop.signal, (k) => {
 			reached = k;
 			ms += 2_000;
 			stop.abort();
@@ -86,7 +86,7 @@ describe("a range of factors", () => {
 		vi.restoreAllMocks();
 		const again = new AbortController();
 		let first = 0;
-		const resumed = new Factoring(factoringOptions()).find(range, again.signal, (k) => {
+		const resumed = new Factoring(factoringOptions()).trialFactor(range, again.signal, (k) => {
 			first ||= k;
 			again.abort();
 		});
@@ -95,18 +95,18 @@ describe("a range of factors", () => {
 	});
 });
 
-describe("the note of how far factoring came", () => {
+describe("the progress file of factoring", () => {
 	const signal = new AbortController().signal;
 	const pathOf = (exponent: number): string => join(dataDir, "tests", `M${exponent}-factoring.json`);
 	const factorBelow = async (exponent: number, toK: number) => {
 		const faults: string[] = [];
 		let segments = 0;
-		const factoring = new Factoring({ ...factoringOptions(), onFault: (line) => faults.push(line) });
-		const factor = await factoring.find({ exponent, toK }, signal, () => segments++);
+		const factoring = new Factoring({ ...factoringOptions(), onWarning: (line) => faults.push(line) });
+		const factor = await factoring.trialFactor({ exponent, toK }, signal, () => segments++);
 		return { factor, faults, isTriedAgain: segments > 0 };
 	};
 
-	it("is refused where anything in it was changed", async () => {
+	it("is refused if anything in it was changed", async () => {
 		const exponent = 5_000_077;
 		const factoring = new Factoring(factoringOptions());
 		await factoring.recordBounds(exponent, { b1: 300, b2: 9_000 });
@@ -139,6 +139,6 @@ function factoringOptions(): ConstructorParameters<typeof Factoring>[0] {
 		dataDir,
 		loadKernel: () => kernel,
 		costs: new CostModel(),
-		onFault: expect.unreachable,
+		onWarning: expect.unreachable,
 	};
 }

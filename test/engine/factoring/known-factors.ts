@@ -33,7 +33,7 @@ export function promisedFactors(most: { readonly fromK: number; readonly b1: num
 		.filter(({ b1, b2 }) => b2 > b1);
 }
 
-export function factorOf({ exponent, k }: KnownFactor): bigint {
+export function candidateFor({ exponent, k }: KnownFactor): bigint {
 	return 2n * BigInt(k) * BigInt(exponent) + 1n;
 }
 

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { dickman } from "../../../src/engine/factoring/dickman.ts";
-import { bestBounds, type Bounds, probability } from "../../../src/engine/factoring/p-minus-1-bound.ts";
+import { bestBounds, type Bounds, factorProbability } from "../../../src/engine/factoring/p-minus-1-bound.ts";
 import { primePowers } from "../reference.ts";
 import { knownFactors } from "./known-factors.ts";
 
 const slots = 500;
 const none = { b1: 0, b2: 0 };
 
-describe("the bounds that pay", () => {
+describe("the choice of bounds for P-1", () => {
 	it("has Dickman's function right", () => {
 		// rho(2) = 1 - ln 2; the others from the tables of the literature.
 		for (const [u, rho] of [
@@ -39,13 +39,13 @@ describe("the bounds that pay", () => {
 		expect(smooth / all / expected).toBeLessThan(1.2);
 	});
 
-	it("expects about as many factors as P-1 finds of those that there are", () => {
+	it("predicts about how many of the known factors P-1 finds", () => {
 		// All factors 2kp + 1 with k below 15 million of the prime exponents from 1.19 to 1.21 million.
 		const { fromExponent, toExponent, largestK, factors } = knownFactors();
 		const exponents = Array.from({ length: toExponent - fromExponent }, (_, i) => fromExponent + i).filter(isPrime).length;
 		const exponent = (fromExponent + toExponent) / 2;
 		const mean = (k: number, bounds: Bounds): number =>
-			-Math.log1p(-probability({ exponent, factoredBits: Math.log2(2 * k * exponent), ...bounds }));
+			-Math.log1p(-factorProbability({ exponent, factoredBits: Math.log2(2 * k * exponent), ...bounds }));
 		for (const bounds of [
 			{ b1: 300, b2: 9_000 },
 			{ b1: 1_000, b2: 30_000 },
@@ -58,7 +58,7 @@ describe("the bounds that pay", () => {
 		}
 	});
 
-	it("is 0 for small exponents, and where factoring went deep", () => {
+	it("is 0 for small exponents, and after deep trial factoring", () => {
 		for (const exponent of [3, 31, 1009, 20_011, 45_007, 100_003])
 			expect(bestBounds({ exponent, factoredBits: Math.min(exponent / 2, 45), slots })).toEqual(none);
 		expect(bestBounds({ exponent: 1_000_003, factoredBits: 75, slots })).toEqual(none);
@@ -81,10 +81,10 @@ describe("the bounds that pay", () => {
 			expect(rising).toEqual(rising.toSorted((a, b) => a - b));
 		}
 		expect(bounds[0]?.b1).toBeGreaterThan(1_000);
-		const chances = [1e4, 1e5, 1e6, 1e7].map((b1) => probability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }));
+		const chances = [1e4, 1e5, 1e6, 1e7].map((b1) => factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }));
 		expect(chances).toEqual(chances.toSorted((a, b) => a - b));
 		expect(chances[3]).toBeLessThan(1);
-		const deeper = [60, 65, 70, 75].map((factoredBits) => probability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }));
+		const deeper = [60, 65, 70, 75].map((factoredBits) => factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }));
 		expect(deeper).toEqual(deeper.toSorted((a, b) => b - a));
 	});
 });

@@ -26,19 +26,19 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 	it.each(rows)("finds the published factor $factor of M$exponent by each test that reaches it", ({ exponent, factor }) => {
 		const k = (BigInt(factor) - 1n) / BigInt(2 * exponent);
 		const bits = BigInt(factor).toString(2).length;
-		for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.leastBits ?? 0))) {
+		for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0))) {
 			const first = Math.max(0, Number(k / 4620n) - 1000);
 			const length = Math.min(2000, Math.floor(2 ** test.bits / (2 * exponent * 4620)) - first);
-			expect(each.finder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first), `${test.name}, ${bits} bits`).toBe(k);
+			expect(each.createFinder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first), `${test.name}, ${bits} bits`).toBe(k);
 		}
 	});
 
-	it("sees odd numbers of all sizes exactly where 2^p = 1 modulo them", () => {
+	it("reports odd numbers of all sizes exactly if 2^p = 1 modulo them", () => {
 		const random = seeded(7);
 		for (const test of each.tests) {
-			const { bits: most, leastBits } = test;
+			const { bits: most, minBits } = test;
 			// The neighbours of smaller ones are divisors, too.
-			const least = leastBits === undefined ? 30 : leastBits + 1;
+			const least = minBits === undefined ? 30 : minBits + 1;
 			const sizes = Array.from({ length: most - least + 1 }, (_, i) => least + i);
 			// Many at the edges, where an intermediate result would first be too long for a double.
 			const atEdges = Array.from({ length: 150 }, () => [least, most]).flat();
@@ -51,7 +51,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		}
 	});
 
-	it("finds a factor exactly where division finds one", async () => {
+	it("finds a factor exactly if division finds one", async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {
 			if (!isPrime(exponent)) continue;
 			const most = 3000;
@@ -64,7 +64,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 });
 
 describe("a search for factors", () => {
-	it("goes on from a k, and finds nothing below it", async () => {
+	it("starts at a given k, and finds nothing below it", async () => {
 		// The factors of M29: 233 (k = 4), 1103 (k = 19) and 2089 (k = 36). A run begins at its modulus, 60 here.
 		expect([233n, 1103n, 2089n]).toContain(await find(29, 1, 100));
 		expect(await find(83, 1, 2)).toBe(167n);

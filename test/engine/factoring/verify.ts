@@ -1,6 +1,7 @@
-// `npm run verify:factors`: trial factoring by each kernel that runs here finds what another program listed near 2^1,200,000, and nothing else; it sees
-// 20,000 odd numbers of up to 85 bits that divide a 2^p - 1, and that they do not divide the next lower one. And P-1 with the least bounds that promise them finds the known factors of 200 numbers near 2^1,200,000, each in both stages.
-// Prints what is missed and a line at the end; exit code 1 where anything is. Some five minutes on two cores. Usage: ... [-- COUNT]
+// `npm run verify:factors`: checks that each kernel for trial factoring finds exactly the factors that another program listed near 2^1,200,000.
+// Each must also recognize 20,000 odd numbers of up to 85 bits as factors of some 2^p - 1, but not of 2^(p-1) - 1. Finally, both stages of P-1 must
+// find the known factors of 200 numbers near 2^1,200,000 with the smallest sufficient bounds.
+// Prints each miss and a summary; the exit code is 1 if anything was missed. Some five minutes on two cores. Usage: ... [-- COUNT]
 import { availableParallelism } from "node:os";
 import { seeded } from "../reference.ts";
 import { FactorKernel, type FactorTest } from "../../../src/engine/factoring/factor-kernel.ts";
@@ -9,7 +10,7 @@ import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { FACTOR_VARIANTS } from "../../../src/engine/kernel/variants.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
-import { factorOf, knownFactors, oddDivisor, promisedFactors } from "./known-factors.ts";
+import { candidateFor, knownFactors, oddDivisor, promisedFactors } from "./known-factors.ts";
 
 const COUNT = Number(process.argv[2] ?? 200);
 const DIVISORS = 20_000;
@@ -26,8 +27,8 @@ const missed = await Promise.all(
 	rows.map(async (row) => {
 		const { exponent, b1, b2 } = row;
 		const { factor } = await engine.factor(exponent, { method: "P-1", b1, b2 });
-		if (factor !== null && BigInt(factor) % factorOf(row) === 0n) return 0;
-		say(`MISSED: ${factorOf(row)} of M${exponent} with B1 = ${b1}, B2 = ${b2}: ${factor ?? "nothing"}`);
+		if (factor !== null && BigInt(factor) % candidateFor(row) === 0n) return 0;
+		say(`MISSED: ${candidateFor(row)} of M${exponent} with B1 = ${b1}, B2 = ${b2}: ${factor ?? "nothing"}`);
 		return 1;
 	}),
 );
@@ -56,7 +57,7 @@ async function mistakesOf(kernel: FactorKernel): Promise<number> {
 	for (let i = 0; i < DIVISORS; i++) {
 		const test = kernel.tests[i % kernel.tests.length] as FactorTest;
 		// The neighbours of smaller ones are divisors, too.
-		const least = test.leastBits === undefined ? 30 : test.leastBits + 1;
+		const least = test.minBits === undefined ? 30 : test.minBits + 1;
 		const row = oddDivisor(least + Math.floor(random() * (test.bits + 1 - least)), random);
 		const place = Math.floor(random() * 64);
 		expect(kernel.detects(row, test, place), `${test.name}: ${row.factor} divides 2^${row.exponent} - 1`);

@@ -1,4 +1,4 @@
-// The engine's clock in the hands of a test, until vi.restoreAllMocks().
+// Lets a test control the engine's clock, until vi.restoreAllMocks().
 import { vi } from "vitest";
 
 export function setClock(ms: () => number): void {

@@ -1,11 +1,11 @@
-// A compute process is started only with flags that its Node knows: with another it would end at once.
+// A compute process is started only with flags that its Node knows: an unknown one would make it exit at once.
 import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
 import { flagsFor } from "../../../src/engine/host/flags.ts";
 
-it("this Node starts with the flags for each caution", () => {
-	for (let caution = 0; caution < 5; caution++) {
-		const { status, stderr } = spawnSync(process.execPath, [...flagsFor(caution), "--eval", "0"], { encoding: "utf8" });
-		expect([status, stderr], flagsFor(caution).join(" ")).toEqual([0, ""]);
+it("this Node starts with the flags for each number of crashes", () => {
+	for (let crashCount = 0; crashCount < 5; crashCount++) {
+		const { status, stderr } = spawnSync(process.execPath, [...flagsFor(crashCount), "--eval", "0"], { encoding: "utf8" });
+		expect([status, stderr], flagsFor(crashCount).join(" ")).toEqual([0, ""]);
 	}
 });

@@ -11,7 +11,7 @@ function clockOf(seconds: number): (passed: number) => number {
 	};
 }
 
-it("the clock of the tests stands still while the machine sleeps, or the process is stopped", () => {
+it("the engine's clock stands still while the machine sleeps, or the process is stopped", () => {
 	const after = clockOf(1_000);
 	// Longer than any work was silent before, in whatever order the tests of this file run.
 	for (let i = 0; i < 2_000; i++) after(0.06);
@@ -22,7 +22,7 @@ it("the clock of the tests stands still while the machine sleeps, or the process
 	expect(after(0.06) - before).toBeCloseTo(120.06);
 });
 
-it("and goes on where busy programs leave the process a moment now and then", () => {
+it("the engine's clock keeps running if busy programs let the process run only now and then", () => {
 	const after = clockOf(1_000_000);
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	after(20);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { bigIntToBytes, bytesToBigInt, rotateBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { randomBelow, seeded } from "../reference.ts";
 
-it("bytes are rotated as the number that they are", async () => {
+it("rotating the bytes multiplies their number by a power of 2", async () => {
 	await assert(
 		property(integer({ min: 2, max: 400 }), integer({ min: 0, max: 1e6 }), integer(), (exponent, any, seed) => {
 			const bits = any % exponent;

@@ -12,10 +12,10 @@ function groupsOf(exponents: readonly number[], prp: readonly number[] = []): re
 		const exponent = arriving.shift();
 		if (exponent !== undefined) {
 			tasks.add(exponent, { type: "test", exponent, kind: prp.includes(exponent) ? "PRP" : "LL" });
-			const [task] = tasks.in("waiting");
+			const [task] = tasks.inState("waiting");
 			Object.assign(task!, { state: "grouping", transformLength: lengthFor(exponent) });
 		}
-		const group = chooseGroup(tasks.in("grouping") as readonly TestTask[], 4, exponent !== undefined);
+		const group = chooseGroup(tasks.inState("grouping") as readonly TestTask[], 4, exponent !== undefined);
 		if (group.length > 0) groups.push(group.map(({ id }) => id));
 		else if (exponent === undefined) return groups;
 		for (const task of group) tasks.remove(task);
@@ -48,6 +48,6 @@ describe("the groups of small exponents", () => {
 		for (const exponent of [127, 30_011, 339_139]) tasks.add(exponent, { type: "test", exponent });
 		tasks.add(1, { type: "test", exponent: 30_013, iterations: 100 });
 		tasks.add(2, { type: "test", exponent: 30_013, kind: "PRP", proof: { power: 3, file: "30013.proof" } });
-		expect(tasks.in("waiting").filter(fitsLanes)).toMatchObject([{ id: 30_011 }]);
+		expect(tasks.inState("waiting").filter(fitsLanes)).toMatchObject([{ id: 30_011 }]);
 	});
 });

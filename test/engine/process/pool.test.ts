@@ -49,7 +49,7 @@ describe("the pool", () => {
 		});
 		afterAll(() => pool.close());
 
-		it("settles every prime exponent up to 1,300 by LL, with the right residues", async () => {
+		it("tests every prime exponent up to 1,300 by LL, with the right residues", async () => {
 			const exponents = Array.from({ length: 1300 }, (_, n) => n).filter((n) => n >= 3 && isPrime(n));
 			const results = await Promise.all(exponents.map((exponent) => pool.test(exponent, { factorFirst: false })));
 			expect(results.filter((result) => result.prime).map(({ exponent }) => exponent)).toEqual(
@@ -84,7 +84,7 @@ describe("the pool", () => {
 		});
 	});
 
-	it("counts the processor's time while it looks for factors, too", async () => {
+	it("counts processor time during factoring too", async () => {
 		const pool = await engine({ workers: 1 });
 		const stop = new AbortController();
 		const seen: number[] = [];
@@ -96,7 +96,7 @@ describe("the pool", () => {
 		expect(seen[2]).toBeGreaterThan(seen[0]!);
 	});
 
-	it("saves when aborted, goes on from there, and takes nothing from a damaged save", async () => {
+	it("saves when aborted, resumes from there, and ignores a damaged save", async () => {
 		const made = await engine({ dataDir });
 		const reason = new Error("enough");
 		const first = new AbortController();
@@ -140,7 +140,7 @@ describe("the pool", () => {
 		await Promise.all([long, ...short].map((test) => expect(test).rejects.toBe(reason)));
 	});
 
-	it("tests small exponents side by side, tells each that is aborted at once, and goes on from what they saved", async () => {
+	it("tests small exponents side by side, rejects each at once when aborted, and resumes from their saves", async () => {
 		const made = await engine({ dataDir, workers: 1 });
 		const exponents = Array.from({ length: 1000 }, (_, i) => 85_001 + i)
 			.filter((n) => isPrime(n))
@@ -169,7 +169,7 @@ describe("the pool", () => {
 		for (const at of resumed) expect(at).toBeGreaterThan(0);
 	});
 
-	it("says how far tests side by side are, and when they end together", async () => {
+	it("reports the progress and the common end time of tests that run side by side", async () => {
 		const pool = await engine({ workers: 1 });
 		const stop = new AbortController();
 		const exponents = [60_013, 60_017, 60_029, 60_037, 60_041, 60_077, 60_083, 60_089];
@@ -211,7 +211,7 @@ describe("the pool", () => {
 		expect(log.join()).toContain("died");
 	});
 
-	it("goes on with a test whose process dies again and again, as long as each comes further", { tags: "long" }, async () => {
+	it("continues a test whose process dies repeatedly, as long as each one makes progress", { tags: "long" }, async () => {
 		const made = await engine({ dataDir, workers: 1, saveEverySeconds: 0.05 });
 		const killed = new Set<number>();
 		const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
@@ -229,7 +229,7 @@ describe("the pool", () => {
 	const library = openNativeLibrary("native-256");
 	if ("reason" in library) process.stderr.write(`machine code does not crash here: ${library.reason}\n`);
 
-	it.skipIf("reason" in library)("goes on without machine code where that crashed", async () => {
+	it.skipIf("reason" in library)("continues without machine code after a crash", async () => {
 		const ready: KernelReport[] = [];
 		const onReady = (report: KernelReport): void => {
 			if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
@@ -241,7 +241,7 @@ describe("the pool", () => {
 		expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
 	});
 
-	it("rejects at once what is aborted before its turn, and everything once closed", async () => {
+	it("rejects a queued request at once when it is aborted, and all requests after close()", async () => {
 		const made = await engine({ workers: 1 });
 		const abort = new AbortController();
 		const running = made.test(BIG, { factorFirst: false });
@@ -273,7 +273,7 @@ describe("the pool", () => {
 		await expect(made.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
 	});
 
-	it("remembers how far trial factoring came when aborted, and goes on from there", async () => {
+	it("saves the progress of trial factoring when aborted, and resumes from there", async () => {
 		const made = await engine({ dataDir, workers: 1 });
 		const done = async (reports: number): Promise<number> => {
 			const abort = new AbortController();
@@ -291,7 +291,7 @@ describe("the pool", () => {
 		expect(await done(1)).toBeGreaterThan(first);
 	});
 
-	it("works at the lowest priority, keeps no process that has no work, and starts one again for the next", async () => {
+	it("works at the lowest priority, stops an idle process, and starts a new one for the next request", async () => {
 		const made = await createEngine({ workers: 1, threads: 1, idleSeconds: 0.2, onLog: (line) => log.push(line) });
 		open.push(made);
 		expect(await made.test(2_203)).toMatchObject({ prime: true });
@@ -301,7 +301,7 @@ describe("the pool", () => {
 		expect(log).toEqual([]);
 	});
 
-	it("takes no more of a core than it is given, and says how long that takes", async () => {
+	it("stays within its share of a core, and includes the pauses in the reported time", async () => {
 		const made = await engine({ workers: 1, throttle: 20 });
 		const { promise: seen, resolve: see } = Promise.withResolvers<number>();
 		const stop = new AbortController();

@@ -1,4 +1,4 @@
-// Tests side by side, in the test's own process: what each gives, and what single tests can go on from.
+// Tests side by side, in the test's own process: their results, and the states from which single tests can resume.
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -49,14 +49,14 @@ async function together(exponents: readonly number[], given: Given = {}): Promis
 	}));
 	const repeated = await testGroup(tests, {
 		createSquarer: create,
-		workFor: ({ abort }) => ({
+		contextFor: ({ abort }) => ({
 			dataDir,
-			saveEveryMs: Number.POSITIVE_INFINITY,
+			saveIntervalMs: Number.POSITIVE_INFINITY,
 			signal: abort.signal,
 			onSquarings: () => onSquarings?.(tests),
 			onProgress: (progress) => onProgress?.(progress as TestProgress),
 			onOverall,
-			onError: (line) => expect.unreachable(line),
+			onWarning: (line) => expect.unreachable(line),
 		}),
 		finish: ({ id }, report) => void (ends[id] = report.type === "result" && "res64" in report.result ? report.result.res64 : report.type),
 	});
@@ -70,20 +70,20 @@ describe("tests side by side", () => {
 	afterAll(() => rm(dataDir, { recursive: true }));
 	afterEach(() => void vi.restoreAllMocks());
 
-	it("give each exponent its own residue, though their tests differ in length; what looks prime is tested again", async () => {
+	it("give each exponent its own residue, though their tests differ in length; an apparent prime is tested again", async () => {
 		const expected = (residue: (exponent: number) => bigint) =>
 			SOME.map((exponent) => (exponent === 1279 ? "alone" : hex64(residue(exponent))));
 		expect(await together(SOME)).toEqual(expected((exponent) => lucasLehmerResidue(exponent, exponent - 2)));
 		expect(await together(SOME, { kind: "PRP" })).toEqual(expected(fermatResidue));
 	});
 
-	it("are given up when nobody wants them, and where the round-off is too large", async () => {
+	it("stop when they are aborted, and when the round-off is too large", async () => {
 		const onSquarings = (tests: readonly TestTask[]): void => tests.forEach(({ abort }) => abort.abort());
 		expect(await together([2203, 2203], { onSquarings })).toEqual(["aborted", "aborted"]);
 		expect(await together([2281], { create: (all) => createLaneSquarer(all, { length: 96 }) })).toEqual(["alone"]);
 	});
 
-	it("of PRP are given up after a flipped bit in any lane, any time", async () => {
+	it("detect a flipped bit in any lane at any time (PRP)", async () => {
 		const random = seeded(12);
 		for (let round = 0; round < 20; round++) {
 			const after = Math.floor(random() * 1289);
@@ -92,7 +92,7 @@ describe("tests side by side", () => {
 		}
 	});
 
-	it.each(["LL", "PRP"] as const)("of kind %s leave states behind from which single tests continue", async (kind) => {
+	it.each(["LL", "PRP"] as const)("leave states from which single tests can resume (%s)", async (kind) => {
 		const exponents = [1283, ...SOME.slice(1)];
 		const results = await together(exponents, { kind });
 		const states: SequenceState[] = [];
@@ -122,7 +122,7 @@ describe("tests side by side", () => {
 		}
 	});
 
-	it("of PRP leave a state between two ends that a single test does not take for one that is to be checked", async () => {
+	it("leave a state in which no check is due, if they stop between the ends of two tests (PRP)", async () => {
 		const [exponent, blockEnd] = [1229, 1236];
 		const sequences = new LaneSequences("PRP", createLaneSquarer([exponent, 1303]));
 		while (sequences.iteration < blockEnd) sequences.advance(blockEnd - sequences.iteration);
@@ -133,7 +133,7 @@ describe("tests side by side", () => {
 		expect([residue, history.errors]).toEqual([powerResidue(exponent, exponent), 0]);
 	});
 
-	it("are not told to be further than their ends, though they go on until the longest is through", async () => {
+	it("report no progress beyond their own ends, although they run until the longest is done", async () => {
 		// So slow that each step is told of.
 		let ms = 0;
 		setClock(() => (ms += 1_000));
@@ -145,7 +145,7 @@ describe("tests side by side", () => {
 		expect(furthest).toEqual([1277, 1301]);
 	});
 
-	it("have the same time to go, because their results come together", async () => {
+	it("report the same remaining time, because their results arrive together", async () => {
 		let ms = 0;
 		setClock(() => (ms += 1_000));
 		const left = new Map<number, number[]>();
@@ -157,7 +157,7 @@ describe("tests side by side", () => {
 		expect(left.get(one)).toEqual(left.get(other));
 	});
 
-	it("end with the longest test that is still wanted", async () => {
+	it("end with the longest test that was not aborted", async () => {
 		let squarings = 0;
 		const onSquarings = (tests: readonly TestTask[]): void => {
 			squarings++;
@@ -171,7 +171,7 @@ describe("tests side by side", () => {
 		expect(squarings / 2).toBeLessThan(short);
 	});
 
-	it("of an engine agree with the residues that others published", async () => {
+	it("agree with published residues when an engine runs them", async () => {
 		const engine = await createEngine({ workers: 2, threads: 1 });
 		const wanted = rows.filter(({ exponent }) => exponent < 20_000);
 		const results = await Promise.all(wanted.map(({ exponent }) => engine.test(exponent, { factorFirst: false })));

@@ -14,11 +14,11 @@ afterEach(() => rm(dataDir, { recursive: true }));
 
 const quiet = {
 	squarers,
-	saveEveryMs: 1e6,
+	saveIntervalMs: 1e6,
 	signal: new AbortController().signal,
 	onProgress: () => {},
 	onSquarings: () => {},
-	onError: () => {},
+	onWarning: () => {},
 };
 
 it("gives the hash of the end value, also after a stop", async () => {
@@ -51,7 +51,7 @@ it("gives the hash that another program prints, from a start value with its MD5 
 	}
 });
 
-it("refuses what is no start value with one line", async () => {
+it("rejects an invalid start value with a one-line message", async () => {
 	const work = { ...quiet, dataDir };
 	const request = { exponent: 127, squarings: 10 };
 	for (const [name, content, reason] of [

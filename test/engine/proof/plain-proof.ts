@@ -1,4 +1,4 @@
-// Proofs of PRP tests made and checked in the plainest way, from the protocol and with nothing of src/: what the engine's are held against.
+// A reference prover and verifier for PRP proofs, written directly from the protocol without any code of src/. The engine's are compared with them.
 import { createHash } from "node:crypto";
 
 export interface PlainProof {

@@ -24,7 +24,7 @@ const squarers = new SquarerSource({
 	kernels: new TrustedKernels(availableKernels()),
 	plans: new PlanFile({ dataDir: null }),
 });
-const store = new ResidueStore({ folder, exponent, power, reached: 0, onFault: say });
+const store = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: say });
 const squarer = await squarers.fastest(exponent, { iterations: exponent, pause: () => Promise.resolve(), slots: POWER_SLOTS });
 const points = proofPoints(exponent, power);
 
@@ -37,7 +37,7 @@ for (const point of points) {
 	at = point;
 	keepingSeconds += timed(() => {
 		// As where there is a shift.
-		store.take(point, rotateBytes(squarer.readBytes(), 0, exponent));
+		store.add(point, rotateBytes(squarer.readBytes(), 0, exponent));
 	});
 }
 say(`${exponent} squarings, ${squarer.kernel}, length ${squarer.transformLength}: ${squaringSeconds.toFixed(1)} s`);
@@ -58,7 +58,7 @@ const verdict = await verifyProof(path, {
 	squarers,
 	onProgress: () => {},
 	onSquarings: () => {},
-	onError: say,
+	onWarning: say,
 });
 const verifyingSeconds = processorSeconds() - verifiedBefore;
 tell("verifying", verifyingSeconds);

@@ -1,4 +1,4 @@
-// Proofs as the engine makes them, from the first residue kept to the file, held against the plain verifier; stops and damage on the way.
+// The engine's proofs, from the first stored residue to the file, checked by the reference verifier (plain-proof.ts), also after stops and damage.
 import { cpSync, existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,26 +27,26 @@ function plainOf(exponent: number, power: number) {
 interface Given {
 	readonly signal?: AbortSignal;
 	readonly onSquarings?: (count: number) => void;
-	readonly onError?: (line: string) => void;
-	readonly saveEveryMs?: number;
+	readonly onWarning?: (line: string) => void;
+	readonly saveIntervalMs?: number;
 	/** Of the proof; null: none is made. */
 	readonly name?: string | null;
 }
 
 /** A PRP test in the test's own process. */
 function testWithProof(exponent: number, power: number, given: Given = {}): Promise<ResidueResult> {
-	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onFault: expect.unreachable });
+	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
 	const { name = "made.proof" } = given;
 	const proof = name === null ? {} : { proof: { power, file: join(dataDir, name) } };
-	const { signal = new AbortController().signal, onSquarings = () => {}, onError = () => {}, saveEveryMs = 1e6 } = given;
+	const { signal = new AbortController().signal, onSquarings = () => {}, onWarning = () => {}, saveIntervalMs = 1e6 } = given;
 	return new ExponentTest(
 		{ exponent, kind: "PRP", factorFirst: false, ...proof },
-		{ dataDir, saveEveryMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onError },
+		{ dataDir, saveIntervalMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onWarning },
 	).test();
 }
 
 describe("a proof of our own", () => {
-	it("is byte for byte the one that is made in the plainest way", async () => {
+	it("is byte for byte that of the reference prover", async () => {
 		for (const [exponent, power] of [
 			[127, 3],
 			[607, 1],
@@ -62,7 +62,7 @@ describe("a proof of our own", () => {
 		}
 	});
 
-	it("of larger exponents is accepted by the plain verifier", async () => {
+	it("is accepted by the reference verifier for larger exponents", async () => {
 		for (const [exponent, power] of [
 			[9_689, 7],
 			[21_701, 6],
@@ -73,7 +73,7 @@ describe("a proof of our own", () => {
 		}
 	});
 
-	it("is made though the test was stopped again and again", async () => {
+	it("is made even if the test was stopped repeatedly", async () => {
 		const [exponent, power] = [11_213, 5];
 		let stops = 0;
 		let result: ResidueResult | undefined;
@@ -95,7 +95,7 @@ describe("a proof of our own", () => {
 		expect(isPlainlyRight(await readFile(join(dataDir, "made.proof")), plainOf(exponent, power))).toBe(true);
 	});
 
-	it("is made from what lies on the disk at any moment: a kill loses nothing", async () => {
+	it("can be made from the files on disk at any moment, so a kill loses nothing", async () => {
 		const [exponent, power] = [11_213, 5];
 		const copies: string[] = [];
 		let done = 0;
@@ -105,18 +105,18 @@ describe("a proof of our own", () => {
 			copies.push(join(dataDir, `killed-${copies.length}`));
 			cpSync(join(dataDir, "tests"), join(dataDir, `killed-${copies.length - 1}`, "tests"), { recursive: true });
 		};
-		await testWithProof(exponent, power, { onSquarings, saveEveryMs: 0 });
+		await testWithProof(exponent, power, { onSquarings, saveIntervalMs: 0 });
 		expect(copies.length).toBeGreaterThan(1);
 		const first = await readFile(join(dataDir, "made.proof"));
 		for (const copy of copies) {
 			dataDir = copy;
-			expect((await testWithProof(exponent, power, { onError: expect.unreachable })).proof?.power).toBe(power);
+			expect((await testWithProof(exponent, power, { onWarning: expect.unreachable })).proof?.power).toBe(power);
 			expect((await readFile(join(copy, "made.proof"))).equals(first)).toBe(true);
 		}
 		dataDir = dirname(copies[0]!);
 	});
 
-	it("is of a lower power where residues were lost, and the operator is told", async () => {
+	it("has a lower power if residues were lost, and that is logged", async () => {
 		const lines: string[] = [];
 		const abort = new AbortController();
 		let done = 0;
@@ -125,14 +125,14 @@ describe("a proof of our own", () => {
 		const folder = join(dataDir, "tests", "M11213-prp-residues");
 		const [first, second] = proofPoints(11_213, 5);
 		await rm(join(folder, `${first}.residue`));
-		const result = await testWithProof(11_213, 5, { onError: (line) => lines.push(line), name: "11213-5.proof" });
+		const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 		expect(result.proof).toMatchObject({ power: 4, file: join(dataDir, "11213-4.proof") });
 		expect(lines.join("\n")).toContain("a proof of power 4");
 		expect(second).toBe(proofPoints(11_213, 4)[0]);
 		expect((await verifyFile(join(dataDir, "11213-4.proof"))).refusal).toBeNull();
 	});
 
-	it("is missing where all residues were lost, and the log says so once; a proof of another test is named", async () => {
+	it("is missing if all residues were lost, which is logged once; an existing proof of another test is logged too", async () => {
 		for (const hasOther of [false, true]) {
 			const lines: string[] = [];
 			const abort = new AbortController();
@@ -141,7 +141,7 @@ describe("a proof of our own", () => {
 			await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
 			await rm(join(dataDir, "tests", "M11213-prp-residues"), { recursive: true });
 			if (hasOther) await writeFile(join(dataDir, "11213-4.proof"), plainFile(plainProof(plainOf(127, 4))));
-			const result = await testWithProof(11_213, 5, { onError: (line) => lines.push(line), name: "11213-5.proof" });
+			const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 			expect(result).not.toHaveProperty("proof");
 			const [first, ...others] = lines;
 			expect(first).toContain("no proof");
@@ -149,7 +149,7 @@ describe("a proof of our own", () => {
 		}
 	});
 
-	it("leaves nothing behind where the test goes on without one", async () => {
+	it("leaves no files behind if the test resumes without a proof", async () => {
 		const abort = new AbortController();
 		let done = 0;
 		const onSquarings = (count: number): void => void ((done += count) > 2_000 && abort.abort());
@@ -176,31 +176,31 @@ describe("a proof of our own", () => {
 	});
 });
 
-describe("the residues that are kept", () => {
+describe("the stored residues", () => {
 	it("are refused when damaged, and found where an earlier version left them", async () => {
 		const folder = join(dataDir, "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, reached: 0, onFault: (line) => expect.unreachable(line) });
+		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
 		const points = proofPoints(127, 3);
-		for (const point of points.slice(0, 3)) store.take(point, bigIntToBytes(powerResidue(127, point), 16));
+		for (const point of points.slice(0, 3)) store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 		expect(await store.read(points[0]!)).toEqual(plainFile({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }));
 		await truncate(join(folder, `${points[1]}.residue`), 40);
 		expect(await store.read(points[1]!)).toBeUndefined();
 		// As earlier versions left those that no check had covered.
 		await rename(join(folder, `${points[2]}.residue`), join(folder, `${points[2]}.unverified`));
-		const later = new ResidueStore({ folder, exponent: 127, power: 3, reached: 0, onFault: (line) => expect.unreachable(line) });
+		const later = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
 		expect(await later.read(points[2]!)).toBeDefined();
 	});
 
 	it.skipIf(!existsSync("/dev/full"))("wait in memory while the disk is full", async () => {
 		const lines: string[] = [];
 		const folder = join(dataDir, "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, reached: 0, onFault: (line) => lines.push(line) });
+		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => lines.push(line) });
 		const points = proofPoints(127, 3);
 		await mkdir(folder);
 		// Full once: what could not be written is removed, and the link with it.
 		await symlink("/dev/full", join(folder, `${points[0]}.residue`));
 		for (const point of points.slice(0, 2)) {
-			store.take(point, bigIntToBytes(powerResidue(127, point), 16));
+			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 		}
 		for (const point of points.slice(0, 2))
@@ -208,18 +208,18 @@ describe("the residues that are kept", () => {
 		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
 	});
 
-	it("cost the proof where the disk refuses, and never the test", async () => {
+	it("cost only the proof, not the test, if they cannot be written", async () => {
 		const lines: string[] = [];
 		const folder = join("/dev/null", "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, reached: 0, onFault: (line) => lines.push(line) });
-		store.take(16, Uint8Array.of(5));
-		store.take(32, Uint8Array.of(5));
+		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => lines.push(line) });
+		store.add(16, Uint8Array.of(5));
+		store.add(32, Uint8Array.of(5));
 		await store.flush();
-		expect(store.next(32)).toBe(Number.POSITIVE_INFINITY);
+		expect(store.nextIteration(32)).toBe(Number.POSITIVE_INFINITY);
 		expect(lines).toHaveLength(1);
 	});
 
-	it("lie at the points of GIMPS's programs", () => {
+	it("are at the same iterations as in other GIMPS programs", () => {
 		expect(proofPoints(216_091, 3)).toEqual([27_012, 54_023, 81_035, 108_046, 135_058, 162_069, 189_081, 216_091]);
 		// Those of a lower power are among them.
 		for (const exponent of [127, 11_213, 110_503])

@@ -136,7 +136,7 @@ describe("a false proof", () => {
 		}
 	});
 
-	it("made of zeros, or of what is no residue, is refused", async () => {
+	it("made of zeros, or of values that are not residues, is refused", async () => {
 		const { header, residues, bytes } = plainProof(mersenne(1_279, 3));
 		const zeros = plainFile({ header, residues: residues.map(() => 0n), bytes });
 		await expect(verifyBytes(folder, zeros)).rejects.toThrow("not a residue of its number");
@@ -149,7 +149,7 @@ describe("a false proof", () => {
 	});
 });
 
-describe("a file that is no proof", () => {
+describe("a file that is not a proof", () => {
 	const good = plainFile(plainProof(mersenne(127, 3)));
 	const text = good.toString("latin1");
 	const withHeader = (from: string | RegExp, to: string): Buffer => Buffer.from(text.replace(from, to), "latin1");
@@ -178,7 +178,7 @@ describe("a file that is no proof", () => {
 		await expect(verifyBytes(folder, content)).rejects.not.toThrow("\n");
 	});
 
-	it("is none, a folder, or a vast hole: one clear line", async () => {
+	it("gives a one-line error if it is missing, a folder, or a huge sparse file", async () => {
 		await expect(verifyFile(join(folder, "none"))).rejects.toThrow(`there is no ${join(folder, "none")}`);
 		await expect(verifyFile(folder)).rejects.toThrow("not a file");
 		const hole = join(folder, "hole");
@@ -187,7 +187,7 @@ describe("a file that is no proof", () => {
 		await expect(verifyFile(hole)).rejects.toThrow(/not a residue|bytes, not the/);
 	});
 
-	it("may be cut or changed anywhere: it is refused or it was not changed, and nothing is thrown but one line", async () => {
+	it("is refused with at most a one-line error, wherever it was truncated or changed", async () => {
 		const seed = Date.now();
 		const random = seeded(seed);
 		const start = text.indexOf("M127\n") + 5;

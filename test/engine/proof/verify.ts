@@ -14,7 +14,7 @@ export const squarers = new SquarerSource({
 });
 
 export function verifyFile(path: string, signal = new AbortController().signal): Promise<ProofVerdict> {
-	return verifyProof(path, { signal, squarers, onProgress: () => {}, onSquarings: () => {}, onError: () => {} });
+	return verifyProof(path, { signal, squarers, onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} });
 }
 
 export async function verifyBytes(folder: string, content: Uint8Array | string): Promise<ProofVerdict> {

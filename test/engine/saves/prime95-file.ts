@@ -1,4 +1,4 @@
-// Saves of half-done tests of M1279 as Prime95 writes them, made in the plainest way.
+// Builds saves of unfinished tests of M1279 in Prime95's format, with the simplest possible code.
 import { littleEndian } from "../proof/plain-proof.ts";
 import { powerResidue } from "../reference.ts";
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { decodePrime95Save, exponentOfPrime95 } from "../../../src/engine/saves/prime95-save.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
-import { SaveFault } from "../../../src/engine/saves/save-file.ts";
+import { InvalidSaveError } from "../../../src/engine/saves/save-file.ts";
 import { run } from "../sequence/run-sequence.ts";
 import { BLOCK, END, fileOf, P, productUpTo, prp, residueOf, shiftAt, START, x } from "./prime95-file.ts";
 
-describe("a half-done test of Prime95", () => {
-	it("of Lucas and Lehmer goes on from the iteration that it counts from 2", () => {
+describe("an unfinished test of Prime95", () => {
+	it("resumes at the right iteration, although Prime95 counts Lucas-Lehmer from 2", () => {
 		const file = fileOf({ magic: 0x2c7330a8, version: 1, fields: [0x00_00_01_10, 102, 7], values: [123_456_789n] });
 		expect(exponentOfPrime95(file)).toBe(P);
 		expect(decodePrime95Save(file)).toMatchObject({
@@ -44,13 +44,13 @@ describe("a half-done test of Prime95", () => {
 		expect(residue).toBe(9n);
 	});
 
-	it("is refused where anything in it is wrong", () => {
+	it("is refused if anything in it is wrong", () => {
 		const file = prp(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]);
 		for (const at of [0, 60, 100, file.length - 1]) {
 			const damaged = Buffer.from(file);
 			damaged[at]! ^= 1;
-			expect(() => decodePrime95Save(damaged), `byte ${at}`).toThrow(SaveFault);
+			expect(() => decodePrime95Save(damaged), `byte ${at}`).toThrow(InvalidSaveError);
 		}
-		for (const length of [0, 51, 60, file.length - 4]) expect(() => decodePrime95Save(file.subarray(0, length))).toThrow(SaveFault);
+		for (const length of [0, 51, 60, file.length - 4]) expect(() => decodePrime95Save(file.subarray(0, length))).toThrow(InvalidSaveError);
 	});
 });

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, truncate, utimes, writeFile } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { decodeSave, encodeSave, type Save, SaveFault, summaryOf } from "../../../src/engine/saves/save-file.ts";
+import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldSaves, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { SaveStore } from "../../../src/engine/saves/saves.ts";
 import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
@@ -22,7 +22,7 @@ function save(iteration: number, seconds = 1.5): Save {
 }
 
 describe("the save format", () => {
-	it("gives back what was written, with and without Gerbicz's part", () => {
+	it("decodes what was encoded, with and without the Gerbicz state", () => {
 		const withGerbicz = save(100);
 		expect(decodeSave(Buffer.concat([...encodeSave(withGerbicz)]))).toEqual(withGerbicz);
 		const { current, verified } = withGerbicz.state;
@@ -32,16 +32,16 @@ describe("the save format", () => {
 
 	it("refuses every truncation and every flipped bit", () => {
 		const file = Buffer.concat([...encodeSave(save(100))]);
-		for (let length = 0; length < file.length; length++) expect(() => decodeSave(file.subarray(0, length))).toThrow(SaveFault);
+		for (let length = 0; length < file.length; length++) expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
 		for (let at = 0; at < file.length; at++) {
 			const flipped = Uint8Array.from(file);
 			flipped[at] = (flipped[at] ?? 0) ^ (1 << (at % 8));
-			expect(() => decodeSave(flipped), `byte ${at}`).toThrow(SaveFault);
+			expect(() => decodeSave(flipped), `byte ${at}`).toThrow(InvalidSaveError);
 		}
-		expect(() => decodeSave(Buffer.concat([file, Buffer.of(0)]))).toThrow(SaveFault);
+		expect(() => decodeSave(Buffer.concat([file, Buffer.of(0)]))).toThrow(InvalidSaveError);
 	});
 
-	it("tells the finished from the unfinished by its first bytes", () => {
+	it("shows in its first bytes whether the test has finished", () => {
 		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toEqual({ isFinished: false, seconds: 1.5 });
 		expect(summaryOf(Buffer.concat([...encodeSave(save(EXPONENT))]).subarray(0, 4096)).isFinished).toBe(true);
 	});
@@ -60,7 +60,7 @@ describe("the saves of a test", () => {
 	});
 	afterEach(() => rm(join(folder, ".."), { recursive: true }));
 
-	it("keeps the last two and reads the latest", async () => {
+	it("are limited to the last two, of which the latest is read", async () => {
 		expect(await readIteration()).toBeUndefined();
 		for (const iteration of [10, 20, 30]) await open().write(save(iteration));
 		expect(await readIteration()).toBe(30);
@@ -68,7 +68,7 @@ describe("the saves of a test", () => {
 		expect(decodeSave(await readFile(path("M521-prp.previous.save"))).state.current.iteration).toBe(20);
 	});
 
-	it("takes the older one where the latest is cut short or changed, and never loses it to the next write", async () => {
+	it("fall back on the older one if the latest is damaged, and the next write does not destroy it", async () => {
 		const random = seeded(6);
 		for (const iteration of [10, 20]) await open().write(save(iteration));
 		const latest = await readFile(path("M521-prp.save"));
@@ -82,7 +82,7 @@ describe("the saves of a test", () => {
 		expect(await readIteration()).toBe(10);
 	});
 
-	it("starts anew where both are damaged", async () => {
+	it("are ignored if both are damaged", async () => {
 		for (const iteration of [10, 20]) await open().write(save(iteration));
 		await truncate(path("M521-prp.save"), 0);
 		await truncate(path("M521-prp.previous.save"), 100);
@@ -105,7 +105,7 @@ describe("the saves of a test", () => {
 		await removeOldSaves(path("missing"));
 	});
 
-	it("removes unfinished files of processes that were killed, and none that may still be written", async () => {
+	it("leave no temporary files of killed processes, but files that may still be written stay", async () => {
 		await open().write(save(10));
 		const { pid: dead } = spawnSync(process.execPath, ["-e", ""]);
 		const [ofDead, old, current] = [`M521-prp.save.${dead}.tmp`, `M523-prp.save.${process.pid}.tmp`, `M541-prp.save.${process.pid}.tmp`];
@@ -132,7 +132,7 @@ describe("the saves of a test", () => {
 		await removeFinishedSaves(path("missing"), EXPONENT);
 	});
 
-	it("are removed where nobody wants their test any more, with all that was kept of it: the later the more work is in them", async () => {
+	it("are removed with all related files when superseded, after a delay that grows with the work in them", async () => {
 		const others = ["M523-ll.save", "M5-factoring.json", "plans.json"];
 		await mkdir(path("M521-prp-residues"), { recursive: true });
 		for (const name of [...others, "M521-factoring.json"]) await writeFile(path(name), "");
@@ -165,7 +165,7 @@ describe("the saves of a test", () => {
 		expect(await readFile(path("a.save"), "utf8")).toBe("whole");
 	});
 
-	it.skipIf(obstacle !== undefined)("go on where the disk is full: the older one makes room", async () => {
+	it.skipIf(obstacle !== undefined)("are still written on a full disk, by removing the older one", async () => {
 		await mkdir(folder, { recursive: true });
 		const disk = await SmallDisk.open(folder, 96);
 		try {
@@ -189,7 +189,7 @@ describe("the saves of a test", () => {
 		}
 	});
 
-	it("survives a crash between any two steps of a write", async () => {
+	it("survive a crash between any two steps of a write", async () => {
 		await open().write(save(10));
 		// The unfinished file of a process that died.
 		await writeFile(path("M521-prp.save.1.tmp"), "half a sa");

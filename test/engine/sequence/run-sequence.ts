@@ -1,4 +1,4 @@
-// Runs one sequence in the test's own process, with faults put in on request; saves are collected instead of written.
+// Runs one sequence in the test's own process, optionally with injected errors; saves are collected instead of written.
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
 import type { History, TestProgress } from "../../../src/engine/engine.ts";
 import type { SequenceState } from "../../../src/engine/saves/save-file.ts";
@@ -18,7 +18,7 @@ export interface RunOptions {
 	readonly resume?: SequenceState;
 	readonly signal?: AbortSignal;
 	/** 0: a save at every turn of the loop, which is every 50 squarings here; default: none. */
-	readonly saveEveryMs?: number;
+	readonly saveIntervalMs?: number;
 	readonly safer?: (failed: Squarer, error: RunError) => Squarer;
 	readonly onSave?: (state: SequenceState) => void;
 	readonly onProgress?: (progress: TestProgress) => void;
@@ -41,12 +41,12 @@ export async function run(options: RunOptions): Promise<RunOutcome> {
 	sequence.advance = (count) => advance(Math.min(count, 50));
 	const { history } = await runSequence(sequence, {
 		signal: options.signal ?? new AbortController().signal,
-		saveEveryMs: options.saveEveryMs ?? Number.POSITIVE_INFINITY,
+		saveIntervalMs: options.saveIntervalMs ?? Number.POSITIVE_INFINITY,
 		store: { write: ({ state }) => Promise.resolve(options.onSave?.(state)) },
 		squarers: { safer: options.safer ?? ((failed) => failed) },
 		onProgress: options.onProgress ?? (() => {}),
 		onSquarings: () => {},
-		onError: (line) => log.push(line),
+		onWarning: (line) => log.push(line),
 	});
 	const { residue, shift: last } = sequence.result();
 	return { residue: bytesToBigInt(residue), shift: last, history, squarer: sequence.squarer, log };

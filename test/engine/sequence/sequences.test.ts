@@ -16,11 +16,11 @@ import { run, type RunOptions, type RunOutcome } from "./run-sequence.ts";
 
 describe("Lucas-Lehmer", () => {
 	/** The time between two steps is so long that the Jacobi symbol is checked after each of them. */
-	const runWithChecks = (options: Omit<RunOptions, "kind" | "onSave" | "saveEveryMs">): Promise<RunOutcome> => {
+	const runWithChecks = (options: Omit<RunOptions, "kind" | "onSave" | "saveIntervalMs">): Promise<RunOutcome> => {
 		let ms = 0;
 		setClock(() => ms);
 		const onSave = (): void => void (ms += 2_000);
-		return run({ ...options, kind: "LL", saveEveryMs: 0, onSave }).finally(() => vi.restoreAllMocks());
+		return run({ ...options, kind: "LL", saveIntervalMs: 0, onSave }).finally(() => vi.restoreAllMocks());
 	};
 
 	it("gives the right residue for every shift, with a Jacobi check after every step", async () => {
@@ -51,7 +51,7 @@ describe("Lucas-Lehmer", () => {
 		expect(caught).toBeLessThan(32);
 	});
 
-	it("goes on from a saved state on another length and kernel", async () => {
+	it("resumes from a saved state with another length and kernel", async () => {
 		const exponent = 2203;
 		const states: SequenceState[] = [];
 		const abort = new AbortController();
@@ -61,7 +61,7 @@ describe("Lucas-Lehmer", () => {
 			if (state.current.iteration > 500) abort.abort();
 		};
 		const settings = { kind: "LL", exponent, iterations: exponent - 2, shift: 99 } as const;
-		await expect(run({ ...settings, squarer: first, signal: abort.signal, saveEveryMs: 0, onSave })).rejects.toThrow("aborted");
+		await expect(run({ ...settings, squarer: first, signal: abort.signal, saveIntervalMs: 0, onSave })).rejects.toThrow("aborted");
 		const resume = states.at(-1);
 		const squarer = createSquarer(exponent, { length: nextLength(lengthFor(exponent)) });
 		const outcome = await run({ ...settings, squarer, ...(resume === undefined ? {} : { resume }) });
@@ -71,7 +71,7 @@ describe("Lucas-Lehmer", () => {
 });
 
 describe("PRP", () => {
-	it("reports no more than the whole test, although it squares on to complete the last block of its error check", async () => {
+	it("never reports progress beyond the end, although it keeps squaring to complete the last block of its error check", async () => {
 		// Every look at the clock takes a second, so that each turn reports.
 		let now = 0;
 		setClock(() => (now += 1_000));
@@ -114,7 +114,7 @@ describe("PRP", () => {
 		}
 	});
 
-	it("repairs several faults in one test", async () => {
+	it("repairs several errors in one test", async () => {
 		const exponent = 2281;
 		const faults = [300, 900, 1500, 2270].map((after) => ({ after, place: 0.4, bit: 3 }));
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
@@ -125,7 +125,7 @@ describe("PRP", () => {
 		expect(residue).toBe(9n);
 	});
 
-	it("can be aborted in the middle of a check, and loses nothing by it", async () => {
+	it("can be aborted in the middle of a check, without losing work", async () => {
 		const exponent = 1279;
 		const options = { iterations: exponent, shift: 5 };
 		const sequence = new ProbablePrime({ ...options, squarer: createSquarer(exponent) });
@@ -144,13 +144,13 @@ describe("PRP", () => {
 		}
 	});
 
-	it("goes on from any saved state and still finds a fault that struck before the save", async () => {
+	it("resumes from any saved state and still finds an error that occurred before the save", async () => {
 		const exponent = 1279;
 		const states: SequenceState[] = [];
 		const faults: Fault[] = [{ after: 700, place: 0.7, bit: 5 }];
 		const settings = { kind: "PRP", exponent, iterations: exponent, shift: 77 } as const;
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
-		await run({ ...settings, squarer, saveEveryMs: 0, onSave: (state) => states.push(state) });
+		await run({ ...settings, squarer, saveIntervalMs: 0, onSave: (state) => states.push(state) });
 		expect(states.length).toBeGreaterThan(3);
 		for (const resume of states) {
 			const { residue } = await run({ ...settings, squarer: new BigIntSquarer(exponent), resume });
@@ -160,7 +160,7 @@ describe("PRP", () => {
 });
 
 describe("a PRP save of version 0.1.0", () => {
-	it("goes on from any end of a block, which is in the product but where a check was due", async () => {
+	it("resumes from the end of any block, which is already in the product unless a check was due", async () => {
 		const [exponent, block] = [1279, 10];
 		const point = (iteration: number) => ({ iteration, shift: 0, residue: residueBytes(powerResidue(exponent, iteration), exponent) });
 		let product = 1n;
@@ -176,7 +176,7 @@ describe("a PRP save of version 0.1.0", () => {
 });
 
 describe("a kernel's memory", () => {
-	it("may be struck anywhere, in data, carries or tables: the residue is right in the end", async () => {
+	it("may have a bit flipped anywhere (data, carries or tables), and the final residue is still right", async () => {
 		const random = seeded(8);
 		let repaired = 0;
 		for (let round = 0; round < 60; round++) {
@@ -191,7 +191,7 @@ describe("a kernel's memory", () => {
 });
 
 describe("round-off", () => {
-	it("takes a longer transform where a digit may have been rounded wrongly", async () => {
+	it("switches to a longer transform if a word may have been rounded wrongly", async () => {
 		const exponent = 21701;
 		// Far too short: 23.6 bits a word.
 		const squarer = createSquarer(exponent, { length: 896 });

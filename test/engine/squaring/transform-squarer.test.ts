@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
-import { largestExponent, lengthAvailable, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
+import { largestExponent, supportedLength, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
@@ -40,7 +40,7 @@ describe("the largest exponent of a length", () => {
 	const shortest = LENGTHS.filter((length) => length <= 1024);
 
 	test.each(shortest)("%i words: a whole Lucas-Lehmer test ends with a round-off of at most 0.4", (length) => {
-		for (const kernel of availableKernels().filter((each) => lengthAvailable(length, each) === length)) {
+		for (const kernel of availableKernels().filter((each) => supportedLength(length, each) === length)) {
 			const exponent = largestExponent(length, kernel);
 			expect(lengthFor(exponent, kernel)).toBe(length);
 			const squarer = createSquarer(exponent, { length, kernel });
@@ -106,7 +106,7 @@ test("a test uses the shape that tune() has found", async () => {
 	expect({ length: squarer.transformLength, kernel: squarer.kernel }).toEqual({ length: entry.length, kernel: entry.kernel });
 });
 
-test("a shape is settled when two measurements in a row choose it", async () => {
+test("measuring stops when two measurements in a row choose the same shape", async () => {
 	// 128 words have a single shape, so that the measured times do not matter.
 	const [exponent, options] = [2_203, { kernels: ["wasm-128"], msPerCandidate: 1 }] as const;
 	const first = tune(exponent, options);
@@ -120,5 +120,5 @@ test("a shape is settled when two measurements in a row choose it", async () => 
 	await plans.add(settled);
 	const source = new SquarerSource({ threads: 1, kernels: new TrustedKernels(["wasm-128"]), plans });
 	await source.fastest(exponent, { iterations: 1e9, pause: () => Promise.resolve() });
-	expect(plans.plan).toEqual([settled]);
+	expect(plans.find(settled.length, settled.threads)).toEqual(settled);
 });

@@ -9,17 +9,17 @@ import { exact } from "../squaring/exact-source.ts";
 describe("P-1 before a test", () => {
 	const quiet = {
 		dataDir: null,
-		saveEveryMs: 1e6,
+		saveIntervalMs: 1e6,
 		signal: new AbortController().signal,
 		onProgress: () => {},
 		onSquarings: () => {},
-		onError: () => {},
+		onWarning: () => {},
 	};
 
 	it("comes after trial factoring, once, and never in an interim run", async () => {
 		const asked: string[] = [];
-		const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onFault: expect.unreachable });
-		factoring.find = () => Promise.resolve(void asked.push("2kp + 1"));
+		const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
+		factoring.trialFactor = () => Promise.resolve(void asked.push("2kp + 1"));
 		factoring.chooseBounds = (exponent) =>
 			Promise.resolve(asked.push(`bounds of ${exponent}`) > 2 ? { b1: 100, b2: 200 } : { b1: 300, b2: 2677 });
 		factoring.recordBounds = (_, { b1 }) => Promise.resolve(void asked.push(`tried ${b1}`));

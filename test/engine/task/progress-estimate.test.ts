@@ -1,4 +1,4 @@
-// The progress of a whole test, on a clock of its own: one bar that never goes back, and one time that does not leap between stages.
+// The overall progress of a test, with a fake clock: the completed share never decreases, and the remaining time does not jump between stages.
 import { afterEach, expect, it, vi } from "vitest";
 import type { OverallProgress, Stage } from "../../../src/engine/engine.ts";
 import { ProgressEstimate } from "../../../src/engine/task/progress-estimate.ts";
@@ -20,14 +20,14 @@ function play(stages: readonly (readonly [Stage, number])[], expected: typeof st
 	const overall = new ProgressEstimate(5_000_011, expected, (one) => told.push({ ...one, now: now / 1_000 }));
 	for (const [stage, seconds] of stages) {
 		for (let second = 0; second < seconds; second++) {
-			overall.reached(stage, second / seconds);
+			overall.update(stage, second / seconds);
 			now += 1_000;
 		}
 	}
 	return { told, seconds: now / 1_000 };
 }
 
-it("names each stage, goes from 0 to 1 without a step back, and tells the true time where the expectation was right", () => {
+it("names each stage, goes from 0 to 1 without decreasing, and reports the true time if the expected one was right", () => {
 	const { told, seconds } = play([
 		["TF", 100],
 		["P-1", 50],
@@ -41,7 +41,7 @@ it("names each stage, goes from 0 to 1 without a step back, and tells the true t
 	}
 });
 
-it("follows what is measured without leaps, where each stage takes another time than was expected", () => {
+it("follows the measured speed smoothly if each stage takes a different time than expected", () => {
 	const { told, seconds } = play([
 		["TF", 250],
 		["P-1", 20],
@@ -71,17 +71,17 @@ it("begins where an earlier process stopped, and counts a prime's second run as 
 	expect(told.at(-1)?.done).toBeCloseTo(0.95);
 	const late: OverallProgress[] = [];
 	const overall = new ProgressEstimate(5_000_011, [...BEFORE, ["PRP", 800]], (one) => late.push(one));
-	overall.reached("PRP", 0.8);
+	overall.update("PRP", 0.8);
 	expect(late).toMatchObject([{ exponent: 5_000_011, stage: "PRP", done: 0.84 }]);
 	expect(late[0]?.secondsToGo).toBeCloseTo(160);
 });
 
-it("tells after a restart what it told before, and the time that the speed so far promises", () => {
+it("reports the same share after a restart, and a remaining time based on the speed so far", () => {
 	const told: OverallProgress[] = [];
 	const overall = new ProgressEstimate(5_000_011, [...BEFORE, ["LL", 800]], (one) => told.push(one));
 	// Four times as slow as expected, and a quarter is left.
-	overall.resumed("LL", 2_400);
-	overall.reached("LL", 0.75);
+	overall.resume("LL", 2_400);
+	overall.update("LL", 0.75);
 	expect(told).toMatchObject([{ done: 0.8 }]);
 	expect(told[0]?.secondsToGo).toBeCloseTo(800);
 });

@@ -1,0 +1,69 @@
+// Records how far the search for factors of 2^p - 1 has got, in a file such as M1000003-factoring.json. The file is one line of JSON that ends with a
+// checksum. A file that was changed is rejected, because it could make the search skip candidates that were never tried.
+import { hash } from "node:crypto";
+import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
+import { refusalOf } from "../../platform/file-error.ts";
+import { rm } from "../../platform/retrying-files.ts";
+import { testsFolder } from "../saves/saves.ts";
+
+interface FactoringProgress {
+	/** Trial factoring has tried all candidates 2kp + 1 with k below this. */
+	readonly tried: number;
+	/** The bounds chosen for P-1 factoring, and whether it has been completed with them. */
+	readonly b1?: number;
+	readonly b2?: number;
+	readonly b1Done?: boolean;
+}
+
+interface ProgressFileOptions {
+	/** The data folder, or null if nothing is stored. */
+	readonly dataDir: string | null;
+	readonly exponent: number;
+	/** Selects the separate file of a search that starts at this k, leaving a gap below it. */
+	readonly fromK: number | undefined;
+	/** Called with one line for the user if the file is rejected. */
+	readonly onWarning: (line: string) => void;
+}
+
+export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFileOptions) {
+	const name = `M${exponent}-factoring${fromK === undefined ? "" : `-from-${fromK}`}.json`;
+	const path = dataDir === null ? undefined : join(testsFolder(dataDir), name);
+	return {
+		async read(): Promise<FactoringProgress> {
+			const bytes = path === undefined ? undefined : await readIfPresent(path).catch(() => undefined);
+			if (bytes === undefined) return { tried: 1 };
+			const progress = decode(bytes.toString(), exponent);
+			if (progress === undefined) onWarning(`${path} is refused: it was changed; the search for factors starts again`);
+			return progress ?? { tried: 1 };
+		},
+		/** File system errors, such as a full disk, are ignored. At worst, some work is repeated. */
+		async write(progress: FactoringProgress): Promise<void> {
+			if (path !== undefined) await refusalOf(writeAtomically(path, [encode({ exponent, ...progress })]));
+		},
+		async remove(): Promise<void> {
+			if (path !== undefined) await rm(path, { force: true });
+		},
+	};
+}
+
+type Content = FactoringProgress & { readonly exponent: number };
+
+function encode(content: Content): string {
+	// The checksum covers the JSON without its closing brace, and is appended as the last field.
+	const body = JSON.stringify(content).slice(0, -1);
+	return `${body},"sum":"${hash("sha256", body)}"}\n`;
+}
+
+/** Returns undefined if this is not the file that was written for this exponent. */
+function decode(text: string, exponent: number): FactoringProgress | undefined {
+	const { sum, ...content }: Content & { readonly sum?: string } = Object(attempt(() => JSON.parse(text), undefined));
+	const isIntact = sum === undefined ? isValidOldFile(content) : encode(content) === text;
+	return isIntact && content.exponent === exponent ? content : undefined;
+}
+
+/** Files of the first versions have no checksum, so only the types of their fields can be checked. */
+function isValidOldFile({ exponent, tried, b1 = 0, b2 = 0, b1Done = false, ...others }: Content): boolean {
+	return [exponent, tried, b1, b2].every(Number.isSafeInteger) && typeof b1Done === "boolean" && Object.keys(others).length === 0;
+}
