@@ -137,7 +137,8 @@ describe("a proof of our own", () => {
 			const lines: string[] = [];
 			const abort = new AbortController();
 			let done = 0;
-			const onSquarings = (count: number): void => void ((done += count) > 2_000 && abort.abort());
+			// Stops after the middle of the test, whose residue even a proof of power 1 needs.
+			const onSquarings = (count: number): void => void ((done += count) > 5_607 && abort.abort());
 			await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
 			await rm(join(dataDir, "tests", "M11213-prp-residues"), { recursive: true });
 			if (hasOther) await writeFile(join(dataDir, "11213-4.proof"), plainFile(plainProof(plainOf(127, 4))));
