@@ -2,8 +2,8 @@
 // factoring is worthwhile as long as it saves more time on average than it costs.
 //
 // Two methods are used in turn. Trial factoring tries the candidates 2kp + 1 for one k after another. Pollard's P-1 finds larger factors, with an
-// effort set by the bounds B1 and B2. This class runs the first and chooses the bounds for the second. It stores the progress of both, so that no
-// work is repeated after a restart.
+// effort set by the bounds B1 and B2. This class runs the first and chooses the bounds for the second. It stores the progress of both, so that a
+// restart repeats little work.
 import type { Stage, TriedElsewhere } from "../engine.ts";
 import type { CostModel } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";

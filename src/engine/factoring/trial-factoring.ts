@@ -1,5 +1,5 @@
-// Trial factoring of 2^p - 1, and the decision how far it is worthwhile. Every factor has the form q = 2kp + 1, so the search runs through k = 1, 2,
-// 3 ... For example, k = 1 finds the factor 23 of 2^11 - 1.
+// Trial factoring of 2^p - 1, and the estimate of how far it is worthwhile. Every factor has the form q = 2kp + 1, so the search runs through
+// k = 1, 2, 3 and so on. For example, k = 1 finds the factor 23 of 2^11 - 1.
 //
 // Most k can be skipped in advance, because q must be 1 or 7 modulo 8 and not divisible by 3, 5, 7 or 11. Those conditions depend only on the "class"
 // of k, its remainder modulo 4620. So the search goes through the range of k in segments, and passes the possible classes of each segment to a kernel

@@ -1,5 +1,5 @@
 // The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the probable-prime test (PRP) and P-1 factoring. Each
-// repeatedly squares one value, the "residue", and checks it now and then. After an error it rolls back to the last verified point. The loop that
+// repeatedly squares or multiplies one value, the "residue", and checks it now and then. After an error it rolls back to the last verified point. The loop that
 // drives a sequence is in sequence-run.ts.
 //
 // The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a random shift, two runs of a test compute with

@@ -25,7 +25,7 @@ const BITS_PER_WORD = [
 ];
 const FIRST_LOG2_LENGTH = 7;
 
-/** Bits per word to subtract, by the odd part of the length: the few roots of the odd stage are used often, so their rounding errors add up. */
+/** Bits per word to subtract for lengths 9 * 2^n and 15 * 2^n. Their odd-radix stage reuses a few constants, whose rounding errors add up. */
 const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 };
 
 /** Bits per word to subtract if the kernel has no fused multiply-add. */
@@ -34,7 +34,7 @@ const NO_FMA_PENALTY = 0.06;
 /** Bits per word to add if the transform's weights all come from a table, and so are correctly rounded, instead of being computed on the fly. */
 const TABLED_WEIGHTS_BONUS = 0.09;
 
-/** The largest p that this length can square reliably. The default kernel stands for all that square several numbers side by side. */
+/** The largest p that this length can square reliably. The default kernel gives the limit for squaring several numbers side by side. */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
 	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
 	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
