@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
-/** A library exports each function twice, with the calling convention of each system. These are the prefixes of their names. */
+/** Each function for the host has two entry points, with the calling conventions of the two systems. These are the prefixes of their names. */
 export const ENTRY_PREFIXES = { linux: "kernel_", win32: "windows_" } as const;
 /** The exported function that checks whether the processor and the operating system support the code. */
 export const PROCESSOR_CHECK = "check_processor";
@@ -54,7 +54,7 @@ interface Refusal {
 /** Libraries stay open, because looking up their functions takes a millisecond. */
 const opened = new Map<NativeName, NativeLibrary<NativeName> | Refusal>();
 
-/** Never throws. If the library cannot be used, as on another processor or system, with an older Node, or under Node's permission model, it returns the reason. */
+/** Never throws. On an unsupported processor or system, with an older Node, or under Node's permission model, it returns the reason instead. */
 export function openNativeLibrary<Name extends NativeName>(kernel: Name): NativeLibrary<Name> | Refusal {
 	const library = opened.get(kernel) ?? open(kernel);
 	opened.set(kernel, library);

@@ -1,10 +1,10 @@
 // Fills the tables of roots of unity (twiddles) for a kernel's FFT. FIELDS in ../kernel/kernel.ts describes each table and defines the terms. Errors in the
-// roots would reduce the number of bits that a word can have, so each root is computed from its exact angle, never as a product of others.
+// roots would reduce the number of bits that a word can have, so each entry is computed from its exact angle.
 //
 // Angles are fractions of a full circle. A node (sub-FFT) with the angle a works on a polynomial modulo y^m - exp(2 pi i a). If stages split it into n
 // nodes, where n is a power of 2, node k has the angle a / n + r(k). Here r(k) = 0, 1/2, 1/4, 3/4, 1/8 ... is the bit reversal of k (radicalInverse()).
-// The FFT first splits the data into T F chunks, whose angles chunkOrder() gives. It then splits each chunk into rows, each row into the L lanes of its
-// vectors, and each lane into single points. The mirror of a row or point has the opposite angle; a special row is its own mirror.
+// The FFT first splits the data into T F chunks, by a DFT of T (`points`) points and a stage of odd radix F. It then splits each chunk into rows, each row
+// into the L lanes of its vectors, and each lane into single points. The mirror of a row or point has the opposite angle; a special row is its own mirror.
 import { isWide, laneRootVectors } from "../kernel/kernel.ts";
 import { binOrder, chunkOrder, oddRoot } from "../kernel/points.ts";
 import type { TableViews } from "./layout.ts";
@@ -33,13 +33,13 @@ function fillPointRoots(views: TableViews, { points, oddRadix }: Shape): void {
 	});
 }
 
-/** The twiddles of the radix-4 stages that split chunks into rows. A node with the angle a has w = exp(2 pi i a / 4). */
+/** The twiddles of the radix-4 stages that split chunks into rows. A node with the angle a has w = exp(2 pi i a / 4). chunkAngle is in units of 1 / chunks. */
 function fillColumnRoots(views: TableViews, { chunks, points, oddRadix, columnStages }: Shape): void {
 	let index = 0;
 	for (let nodes = 1; nodes < 4 ** columnStages; nodes *= 4) {
-		for (const bin of chunkOrder(points, oddRadix)) {
+		for (const chunkAngle of chunkOrder(points, oddRadix)) {
 			for (let node = 0; node < nodes; node++) {
-				setTwiddles(views.columnRoots, index, radicalInverse(node) * nodes * chunks + bin, 4 * nodes * chunks);
+				setTwiddles(views.columnRoots, index, radicalInverse(node) * nodes * chunks + chunkAngle, 4 * nodes * chunks);
 				index += 6;
 			}
 		}
@@ -52,7 +52,7 @@ function fillSharedRowRoots(views: TableViews, { rowStages }: Shape): void {
 	for (let node = 0; node < nodes; node++) setTwiddles(views.rowRoots, 6 * node, radicalInverse(node) * nodes, 4 * nodes);
 }
 
-/** Sets w, w^2 and w^3, where w is the root with this angle. */
+/** Sets w, w^2 and w^3, where w has the angle numerator / denominator. */
 function setTwiddles(view: Float64Array, index: number, numerator: number, denominator: number): void {
 	for (let power = 1; power <= 3; power++) view.set(root(power * numerator, denominator), index + 2 * (power - 1));
 }
@@ -61,10 +61,10 @@ function setTwiddles(view: Float64Array, index: number, numerator: number, denom
 function fillRow(views: TableViews, shape: Shape, row: number, isMirrored: boolean): void {
 	const { lanes, ownLanes, rows, rowStages, chunks, points, oddRadix } = shape;
 	const chunkRows = rows / chunks;
-	const bin = chunkOrder(points, oddRadix)[Math.floor(row / chunkRows)] ?? 0;
+	const chunkAngle = chunkOrder(points, oddRadix)[Math.floor(row / chunkRows)] ?? 0;
 	/** All angles in this function are integers, in units of 1 / denominator. */
 	const denominator = rows * ownLanes;
-	const angleOf = (lane: number): number => radicalInverse(ownLanes * (row % chunkRows) + (lane % ownLanes)) * denominator + bin;
+	const angleOf = (lane: number): number => radicalInverse(ownLanes * (row % chunkRows) + (lane % ownLanes)) * denominator + chunkAngle;
 	const setLane = (view: Float64Array, vector: number, lane: number, [cos, sin]: Root): void => {
 		view[vector * 2 * lanes + lane] = cos;
 		view[(vector * 2 + 1) * lanes + lane] = sin;
@@ -121,8 +121,8 @@ function fillSpecialRow(views: TableViews, { lanes, columns, independentLanes }:
 		const mirror = special === 1 ? count - 1 - point : mirrorInOctave;
 		const lane = Math.floor(point / columns);
 		const vector = special * columns + (point % columns);
-		views.specialMirrors[vector * lanes + lane] =
-			Float64Array.BYTES_PER_ELEMENT * ((mirror % columns) * 2 * lanes + Math.floor(mirror / columns));
+		const mirrorDoubles = (mirror % columns) * 2 * lanes + Math.floor(mirror / columns);
+		views.specialMirrors[vector * lanes + lane] = mirrorDoubles * Float64Array.BYTES_PER_ELEMENT;
 		// In special row 0, point k has the angle r(k). In special row 1 it is r(k) + 1 / (2 count), which is r(count + k).
 		const [cos, sin] = root(radicalInverse(special * count + point) * 2 * count, 2 * count);
 		views.specialWeights[vector * 2 * lanes + lane] = (1 + cos) / 4;

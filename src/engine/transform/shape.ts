@@ -77,7 +77,7 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 /** The longest transform in words. */
 export const LONGEST = 2 ** 24;
 
-/** Lengths are powers of 2 times 1, 3, 5, 7, 9, 15, 21 or 25. These are the shortest useful ones of each kind. Shorter ones are no faster than the next length. */
+/** The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones are no faster than the next longer length. */
 const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
 /** All lengths, in ascending order. WebAssembly kernels support each of them, and machine code most. */

@@ -37,6 +37,7 @@ export function wordsOfBytes(residue: Uint8Array, exponent: number, length: numb
 		const low = view.getUint32(start, true);
 		const shift = bitIndex & 7;
 		const base = POWERS[bits] as number;
+		// A word of more than 25 bits may reach into a fifth byte.
 		let digit: number;
 		if (bits + shift <= 32) digit = ((low >>> shift) & (base - 1)) >>> 0;
 		else digit = Math.floor((low + (bytes[start + 4] as number) * 2 ** 32) / (POWERS[shift] as number)) % base;

@@ -7,9 +7,9 @@
 //
 // M = 1.5 * 2^52 ("magic") rounds whatever it is added to. Carries are stored as c + M, so that one fused multiply-add both adds and rounds.
 //
-// Except in some short transforms, a weight is the product of a row's and a column's factor, both in [1, 2). If it "overflows", that is, reaches 2, it is halved and
-// its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight overflows,
-// and whether b is the larger of its two values. With AVX-512 these bytes are masks; otherwise they index tables (flagTables() in ../kernel.ts).
+// Except in some short transforms, a weight is the product of a row's and a column's factor, both in [1, 2). If it reaches 2 ("overflows"), it is halved
+// and its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight
+// overflows, and whether b is the larger of its two values. With AVX-512 these bytes are masks; otherwise they index tables (flagTables() in ../kernel.ts).
 import { CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables } from "../kernel.ts";
 import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
 

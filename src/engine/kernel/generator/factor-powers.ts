@@ -12,9 +12,9 @@ import type { Description, Mask, Vector } from "../description.ts";
 import { FACTOR_NUMBERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
-/** This many independent vectors are processed together, which was the fastest. So callers must provide a multiple of 64 candidates (8 vectors of 8 lanes). */
+/** Processing this many independent vectors together was the fastest. Callers must provide a multiple of 64 candidates (8 vectors of 8 lanes). */
 const VECTORS = 8;
-/** Operations between the starts of two interleaved vectors (interleave()). Measured to be the fastest. */
+/** The operations of these vectors are interleaved, and each starts this many operations after the previous one. This was the fastest, too. */
 const LAG = 6;
 /** The first approximation of 1 / q is q, which is correct modulo 8. Each step of Newton's method doubles the number of correct bits. */
 const INITIAL_CORRECT_BITS = 3;
@@ -106,16 +106,17 @@ function integerTest(e: Emitter, hasTwoWords: boolean): PowersFactory {
 		const q1 = add(high(broadcastNumber(e, "high"), j, distance), carry(sum));
 		const x1 = e.variable(zero);
 		// x := (x^2 - (m + W n) q) / W^2 + q, where adding q keeps x positive. Word 0 of x^2 - m q is zero, and t is word 1. Subtracting n q clears the lower
-		// 52 bits of t and leaves carry(t). r0 and r1 are words 2 and 3, the result.
+		// 52 bits of t and leaves carry(t). Words 2 and 3 are the result.
 		const square = (step: Mask): void => {
-			const y = add(x1, x1);
+			const twiceX1 = add(x1, x1);
 			const m = low(zero, low(zero, x0, x0), v);
-			const t = sub(low(high(zero, x0, x0), x0, y), low(high(zero, m, q0), m, q1));
+			const squareWord1 = low(high(zero, x0, x0), x0, twiceX1);
+			const t = sub(squareWord1, low(high(zero, m, q0), m, q1));
 			const n = low(zero, t, v);
-			const r0 = sub(add(low(high(q0, x0, y), x1, x1), carry(t)), low(high(high(zero, m, q1), n, q0), n, q1));
-			const r1 = sub(high(q1, x1, x1), high(zero, n, q1));
-			const d0 = doubled(step, r0);
-			const d1 = doubled(step, r1);
+			const positiveWord2 = add(low(high(q0, x0, twiceX1), x1, x1), carry(t));
+			const word2 = sub(positiveWord2, low(high(high(zero, m, q1), n, q0), n, q1));
+			const word3 = sub(high(q1, x1, x1), high(zero, n, q1));
+			const [d0, d1] = [doubled(step, word2), doubled(step, word3)];
 			e.assign(x0, lowest(d0));
 			e.assign(x1, add(d1, carry(d0)));
 		};

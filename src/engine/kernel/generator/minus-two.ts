@@ -2,7 +2,8 @@
 // shift. So 2 is a different bit each time: b = shift + 1 modulo p. Of the N words, it is in word j = floor(b N / p), at position floor(b - j p / N).
 //
 // That word cannot simply be changed in memory, because it exists only in registers, between the last inverse stage of the FFT and the first forward
-// one (turn.ts). That stage is a DFT of T points, one from each band of rows. As it is linear, the DFT of the change is added to its T inputs instead.
+// one (turn.ts). The data is a matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is linear, the DFT of the
+// change is added to its T inputs instead. In the emitted code, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
 import { loadCarryConstants, wordSteps } from "./carry.ts";
 import { add, mul } from "./complex.ts";

@@ -1,11 +1,13 @@
-// Emits squareShortRows(), a faster row pass for squarings in machine code whose rows have only 4 or 16 vectors. It computes the same as row-pass.ts, whose
-// header explains the method and the names in the emitted code, with fewer loads, stores and calls. Each row goes through these steps:
+// Emits squareShortRows(), the middle of a squaring in machine code if the rows of the FFT's matrix have only 4 or 16 complex vectors. It computes the same
+// as the general row pass (row-pass.ts), with fewer loads, stores and calls. Each row goes through these steps:
 //
-//   mix the lanes -> one or two radix-4 stages -> square each point, using its mirror point -> inverse stages -> unmix the lanes
+//   mix the lanes (the FFT stage across a vector) -> one or two radix-4 stages -> square each point -> inverse stages -> unmix the lanes
 //
-// A point's mirror point, which has the conjugate root, is in the row's mirror row. Only row 0 and at most one other "special" row contain their own.
-// With AVX-512, a row of 4 vectors and its mirror row stay in registers throughout. Rows of 16 call functions for their stages, because the code must fit
-// the processor's cache of decoded instructions.
+// Squaring a point needs its mirror point, which has the conjugate root and is in the row's mirror row. Only row 0 and at most one other "special" row
+// contain their own. With AVX-512, a row of 4 vectors and its mirror row stay in registers throughout. Rows of 16 call functions for their stages, because
+// the code must fit the processor's cache of decoded instructions. A node is four successive vectors, its leaves.
+//
+// In the emitted code, r is the index of a row, p its address, and m that of the mirror row. g_NAME is the field NAME of FIELDS (../kernel.ts).
 import { type Direction, loadTwiddles, mirrorTwiddles, nodeTwiddles, transformNode, type Twiddles, TWIDDLES_BYTES } from "./dft.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import { laneMixer, type LaneMixer } from "./lane-mixing.ts";
@@ -26,13 +28,13 @@ function squareShortRows(): void {
 }`);
 }
 
-/** Mixes or unmixes the lanes of a node (four vectors) with the lane roots at the pointer `roots`. */
+/** Mixes or unmixes the lanes of a node, with the twiddles at the pointer `roots`. */
 function mixNode(e: Emitter, mixer: LaneMixer, direction: Direction, node: Complex[], roots: string, isMirrored = false): Complex[] {
 	const loaded = mixer.loadRoots(direction, roots, isMirrored);
 	return e.interleave(node.map((z) => () => mixer.mix(z, loaded)));
 }
 
-/** Squares each row of 4 together with its mirror row. A twiddle is usually a row's factor times a node's, but that of a row's only node is 1. */
+/** Squares each row of 4 together with its mirror row. The row is a single node, so the row's twiddles (rowTwiddles) are all that it needs. */
 function emitPairsOfFour(e: Emitter): void {
 	e.block("function squarePairsOfFour(): void", () => {
 		const mixer = laneMixer(e);
@@ -77,6 +79,7 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));
 	const points = transformNode(e, "forward", mixNode(e, mixer, "forward", loadNode(e, p), roots), twiddles);
+	// `weight` is the factor (1 + zeta) / 4 that pointProduct() needs for the point's root zeta.
 	const squares = LEAVES.map((leaf) => {
 		const mirror = toMirrorLanes(at(points, 3 - leaf));
 		const weight = e.loadComplex(weights, leaf * 2 * e.lanes);
@@ -123,7 +126,7 @@ function ${name}(): void {
 }`);
 }
 
-/** The radix-4 stage whose only node is the whole row. It needs only the row's factor of the twiddles. */
+/** The radix-4 stage on the whole row of 16: butterflies of vectors that are four apart. */
 function emitOuterStage(e: Emitter, direction: Direction): void {
 	e.block(`function ${direction}OuterStage(p: usize, rowTwiddles: usize): void`, () => {
 		const twiddles = loadTwiddles(e, "rowTwiddles");

@@ -1,5 +1,5 @@
-// Emits processSpecialRows(), the row pass (transform, square, transform back) for the rows that have no partner. To square the point at the root zeta, the
-// kernel needs its mirror point at conj(zeta) (point-product.ts). That is usually in another row, but one or two special rows contain their own:
+// Emits processSpecialRows(), a special case of the row pass (row-pass.ts), which transforms each row of the FFT's matrix, squares it and transforms it back.
+// Squaring the point at the root zeta needs its mirror point at conj(zeta). That is usually in another row, but one or two special rows contain their own:
 //
 //   s = 0   row 0, a polynomial modulo y^n - 1. Points 0 and 1 are their own mirrors. Each octave (points 2-3, 4-7, 8-15 ...) is its own mirror in reverse.
 //   s = 1   the row modulo y^n + 1, if the number of rows is even. The whole row is its own mirror in reverse.
@@ -7,7 +7,8 @@
 // The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and the kernel first copies all
 // mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
 //
-// In the emitted code, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier.
+// In the emitted code, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier. g_NAME is the
+// field NAME of FIELDS (../kernel.ts). row-pass.ts emits forwardRow(), inverseRow() and the other functions that are not defined here.
 import { CONSTANTS } from "../kernel.ts";
 import { mapParts } from "./complex.ts";
 import { transformNode, TWIDDLES_BYTES } from "./dft.ts";
@@ -125,7 +126,7 @@ function emitSpecialPoints(e: Emitter, operation: PointOperation): void {
 
 /**
  * With a separate residue in each lane, a point is a whole vector, and four successive points form a node. rowProduct() of row-pass.ts processes a range
- * of nodes with the mirror nodes in reverse order. That range is all of row 1, or an octave of row 0: node 1, nodes 2-3, nodes 4-7, and so on.
+ * of nodes with the mirror nodes in reverse order. That range is all of special row 1, or an octave of row 0: node 1, nodes 2-3, nodes 4-7, and so on.
  */
 function emitRowsOfIndependentLanes(e: Emitter): void {
 	for (const operation of POINT_OPERATIONS) emitFirstNode(e, operation);

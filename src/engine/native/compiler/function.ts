@@ -1,5 +1,5 @@
-// Compiles one function of a kernel from its syntax tree to x86-64 machine code, for module.ts. This file does the stack frame, the control flow and the
-// integer expressions, and passes each basic block to allocator.ts, which does the vector instructions.
+// Compiles one function of a kernel (generated SIMD code) from its syntax tree to x86-64 machine code, for module.ts. This file handles the stack frame,
+// the control flow and the integer expressions, and passes each basic block to allocator.ts, which emits the vector instructions.
 //
 // The integer code is simple rather than fast, because nearly all of the time goes into vectors: the most used variables have a register each, and every
 // expression is computed in rax. A caller passes its arguments on the stack. The called function preserves the variables' registers, but no vectors.
@@ -7,9 +7,9 @@ import { Code, Register } from "iced-x86";
 import { allocate, evictOldest, type Location, type ScalarCode, type Storage, storageFor } from "./allocator.ts";
 import { type Address, type Assembler, type Condition, type Constant, isConstant, Label, type Memory, type Operand } from "./assembler.ts";
 import { r10, r11, r12, r13, r14, r8, r9, rax, rbp, rbx, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
-import { ASSUMED_ITERATIONS, basicBlocksOf, type Step, type FunctionUsage, analyzeFunction } from "./block.ts";
+import { analyzeFunction, ASSUMED_ITERATIONS, basicBlocksOf, type FunctionUsage, type Step } from "./block.ts";
 import { type Body, type Call, type Expression, type FunctionNode, hasCall, type Statement, type VectorNode } from "./syntax-tree.ts";
-import { GLOBALS_REGISTER, emitAtomic, WORD_BYTES } from "./system.ts";
+import { emitAtomic, GLOBALS_REGISTER, WORD_BYTES } from "./system.ts";
 
 /** The assembler that receives the code, and the module's labels and globals. */
 export interface Target {
@@ -69,7 +69,7 @@ class FunctionCompiler implements ScalarCode {
 	/** Offset of the intermediate results in the frame. */
 	readonly #temporariesOffset: number;
 	#temporariesInUse = 0;
-	/** Variables that were loaded into scratch registers for an address, the most recently used last. It is cleared when other code may change them. */
+	/** The variables that the scratch registers still hold from earlier addresses, the most recently used last. */
 	readonly #cached = new Map<string, Register>();
 	readonly #returnLabel = new Label();
 	#continueLabel = this.#returnLabel;
