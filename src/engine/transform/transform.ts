@@ -3,10 +3,10 @@
 //
 // It holds a current residue, which it reads and writes as an array of words (words.ts), and which all operations replace. Kernels with independent
 // lanes hold one residue in each lane of their vectors, each with its own exponent. Slots store further residues, completely transformed, as multipliers.
-import { HAS_SHARED_MEMORY } from "../host/flags.ts";
+import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
 import { CONVOLVE_PARTS, type Kernel, MAX_RAISE_BITS, OPERATION, POLYNOMIAL, SUBTRACTION } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
-import { createKernel, loadKernel } from "./instance.ts";
+import { createKernel } from "./instance.ts";
 import { fieldValues, type Layout, layOut, type LayoutOptions, PRODUCT_BYTES, type ThreadFields, viewTables } from "./layout.ts";
 import { type Command, POLYNOMIAL_OPERATION, type PolynomialTables, polynomialTables, runPolynomialItem } from "./polynomials.ts";
 import { fillRootTables } from "./roots.ts";
@@ -48,7 +48,7 @@ export class Transform {
 		const views = viewTables(this.#buffer, shape, this.#layout);
 		fillRootTables(views, shape);
 		fillCarryTables(views, shape, exponents);
-		const code = loadKernel(kernel);
+		const code = isNative(kernel) ? kernel : compileKernel(kernel);
 		this.#fields = fieldValues(shape, this.#layout);
 		this.#kernel = createKernel(code, memory, this.#fields);
 		const helperFields = this.#layout.threads.slice(1).map((areas) => ({ ...this.#fields, ...areas }));

@@ -138,8 +138,7 @@ class FunctionCompiler implements ScalarCode {
 				return this.#withOperand(value, (source) => {
 					const memory = this.#freshAddress(pointer, statement.offset);
 					asm.mov(rdx, source);
-					if (statement.bytes === WORD_BYTES) asm.store(memory, rdx);
-					else asm.emit(Code.Mov_rm32_r32, [memory, Register.EDX]);
+					asm.emit(Code.Mov_rm32_r32, [memory, Register.EDX]);
 				});
 			}
 			case "call":
@@ -214,8 +213,7 @@ class FunctionCompiler implements ScalarCode {
 				return asm.mov(rax, this.#locationOf(value.name));
 			case "load": {
 				const memory = this.#freshAddress(value.parts[0], value.offset);
-				if (value.bytes === 1) return asm.emit(Code.Movzx_r64_rm8, [rax, memory]);
-				return value.bytes === WORD_BYTES ? asm.mov(rax, memory) : asm.mov32(rax, memory);
+				return value.bytes === 1 ? asm.emit(Code.Movzx_r64_rm8, [rax, memory]) : asm.mov32(rax, memory);
 			}
 			case "choice": {
 				const [condition, yes, no] = value.parts;

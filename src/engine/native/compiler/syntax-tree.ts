@@ -17,11 +17,9 @@ export type Expression =
 	/** Comparisons return 1 or 0. */
 	| { readonly kind: "operation"; readonly operator: Operator; readonly parts: readonly [left: Expression, right: Expression] }
 	| { readonly kind: "choice"; readonly parts: readonly [condition: Expression, yes: Expression, no: Expression] }
-	/** Loads 1 byte zero-extended, 4 bytes sign-extended, or 8. */
-	| (Access & { readonly kind: "load"; readonly parts: readonly [pointer: Expression] })
+	/** Loads 1 byte zero-extended, or 4 bytes sign-extended. */
+	| { readonly kind: "load"; readonly bytes: number; readonly offset: number; readonly parts: readonly [pointer: Expression] }
 	| Call;
-
-type Access = { readonly bytes: number; readonly offset: number };
 
 export interface Call {
 	readonly kind: "call";
@@ -32,8 +30,8 @@ export interface Call {
 /** `parts` are the statement's own expressions, `bodies` its lists of nested statements. */
 export type Statement =
 	| { readonly kind: "set"; readonly name: string; readonly parts: readonly [value: Expression] }
-	/** Stores the lower 4 bytes, or all 8. */
-	| (Access & { readonly kind: "storeNumber"; readonly parts: readonly [pointer: Expression, value: Expression] })
+	/** Stores the lower 4 bytes. */
+	| { readonly kind: "storeNumber"; readonly offset: number; readonly parts: readonly [pointer: Expression, value: Expression] }
 	| { readonly kind: "call"; readonly parts: readonly [call: Call] }
 	/** A for or while loop. `step` is what a for statement does after each iteration, and where "continue" jumps to. */
 	| { readonly kind: "loop"; readonly parts: readonly [condition: Expression]; readonly bodies: readonly [body: Body, step: Body] }
@@ -98,8 +96,8 @@ type Span = Pick<AstStatement, "start" | "end">;
 
 /** The placeholder for a vector statement is the call vector(index of the statement, pointer). */
 const VECTOR_MARKER = "vector";
-/** Bytes of the types that can be loaded and stored. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended. */
-const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4, "<f64>": 8 };
+/** Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended. */
+const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4 };
 /** Conversions between integer types, which have no effect here. */
 const CONVERSIONS = new Set(["usize", "i64", "i32"]);
 const OPERATORS = new Set(["==", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "&", "<<", ">>"]);
@@ -202,7 +200,8 @@ class Parser {
 		const name = this.#nameAt(node.callee);
 		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second = number(0), offset] = parts;
-		if (name === "store") return { kind: "storeNumber", bytes: this.#bytesOf(node), offset: constant(offset), parts: [first, second] };
+		if (name === "store" && this.#bytesOf(node) !== 4) this.#fail(node);
+		if (name === "store") return { kind: "storeNumber", offset: constant(offset), parts: [first, second] };
 		const vector = name === VECTOR_MARKER ? this.#items[constant(first)] : undefined;
 		if (typeof vector === "object") return { ...vector, parts: parts.slice(1) };
 		return { kind: "call", parts: [{ kind: "call", name, parts }] };
@@ -236,7 +235,7 @@ class Parser {
 		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second] = parts;
 		if (CONVERSIONS.has(name)) return first;
-		// On x86-64 aligned loads of up to 8 bytes are atomic.
+		// On x86-64 aligned loads are atomic.
 		if (name === "load" || name === "atomic.load")
 			return { kind: "load", bytes: this.#bytesOf(node), offset: constant(second), parts: [first] };
 		if (second === undefined || (name !== "min" && name !== "max")) return { kind: "call", name, parts };
