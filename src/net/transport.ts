@@ -27,7 +27,7 @@ interface TransportOptions extends Address {
 
 interface TransportEvents {
 	opened(info: LinkInfo): void;
-	/** Called exactly once for each dial() that does not open a link. */
+	/** Called exactly once for each dial() that does not open a link. A dial() after stop() is ignored. */
 	dialFailed(address: string, reason: string): void;
 	/** One complete line without its end. The string may share the memory of the received chunk. */
 	line(link: number, line: string): void;
@@ -37,7 +37,7 @@ interface TransportEvents {
 	unfinished?(info: LinkInfo, rest: string): void;
 	/** Called exactly once for every opened link. */
 	closed(link: number, reason: string): void;
-	/** A limit refused a connection before it became a link. host is empty if the operating system could not accept the connection. */
+	/** A connection was refused because of a limit, a ban or the network key. host is empty if the operating system could not accept the connection. */
 	refused(host: string, reason: string): void;
 }
 
@@ -84,7 +84,6 @@ export class Transport {
 		else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
 	}
 
-	/** The longest message that a peer may send. */
 	get lineLimitBytes(): number {
 		return this.#limits.lineLimitBytes;
 	}

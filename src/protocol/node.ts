@@ -127,7 +127,7 @@ export class Node {
 
 	#onReceived(now: number, link: PeerLink, received: Received): void {
 		if (received.kind === "fault") return this.#onInvalidLine(now, link, received);
-		const isFirst = link.peer === null;
+		const wasUnbound = link.peer === null;
 		if (!this.links.acceptSender(now, link, received)) return;
 		if (received.kind === "message") this.#onMessage(now, link, received.message);
 		else {
@@ -135,7 +135,7 @@ export class Node {
 			this.#toBase(now, { type: "alive", peer });
 			this.#emit(event("unknown-type", { peer, msg_type }));
 		}
-		if (isFirst) this.#greet(now, link, received.kind === "message" ? received.message : null);
+		if (wasUnbound) this.#greet(now, link, received.kind === "message" ? received.message : null);
 	}
 
 	/** Penalises the link, unless the line is a shared-search message from a peer with a newer version. That is treated like a message of unknown type. */
@@ -181,9 +181,9 @@ export class Node {
 	}
 
 	#onKeyProved(now: number, link: PeerLink): void {
-		const isFirst = link.peer === null;
+		const wasUnbound = link.peer === null;
 		this.links.onKeyProved(now, link);
-		if (isFirst) this.#greet(now, link, null);
+		if (wasUnbound) this.#greet(now, link, null);
 		else this.#outbox.resendSigned(link);
 	}
 
@@ -231,10 +231,8 @@ export class Node {
 				return this.#onPeerLearned(now, link!, output.message);
 			case "refuted": {
 				const { data: exponent, msg_originator, msg_forwarder } = output.message;
-				return this.links.penalise(now, link!, {
-					code: msg_originator === msg_forwarder ? "false-claim" : "relayed-false-claim",
-					exponent,
-				});
+				const code = msg_originator === msg_forwarder ? "false-claim" : "relayed-false-claim";
+				return this.links.penalise(now, link!, { code, exponent });
 			}
 			case "suspended":
 				for (const peerLink of this.links.values()) peerLink.extendDeadline(now, output.forMs);
@@ -254,6 +252,7 @@ export class Node {
 		}
 	}
 
+	/** Keeps the other layers in step with what the base protocol reports. */
 	#onBaseEvent(now: number, output: Extract<BaseOutput, { readonly type: "event" }>): void {
 		if (output.event === "awake") {
 			// Links that were opened while the node was asleep never got an answer.
@@ -322,7 +321,7 @@ export class Node {
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));
 	}
 
-	/** A new peer is connected. Each end sends its largest prime, and introduces its other peers. */
+	/** A link has just been bound to its peer: sends it the largest prime and the introductions, and notifies the search. first: the peer's first message. */
 	#greet(now: number, link: PeerLink, first: AnyMessage | null): void {
 		if (!link.isOpen) return;
 		this.#replyLink = link;

@@ -97,13 +97,8 @@ export class Connections {
 		this.clock.in(delayMs, () => {
 			if (!listenerEnd.isAlive) return;
 			listenerEnd.open = true;
-			to.opened({
-				link: listenerEnd.link,
-				direction: "accepted",
-				address: `${diallerHost}:${40_000 + listenerEnd.link}`,
-				host: diallerHost,
-				loopback,
-			});
+			const remoteAddress = `${diallerHost}:${40_000 + listenerEnd.link}`;
+			to.opened({ link: listenerEnd.link, direction: "accepted", address: remoteAddress, host: diallerHost, loopback });
 		});
 		notifyDialler(2 * delayMs, () => {
 			if (!listenerEnd.open) {

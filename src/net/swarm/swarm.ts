@@ -35,7 +35,7 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	/** Called after each search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
-	readonly onTable: (answers: boolean) => void;
+	readonly onTable: (isReachable: boolean) => void;
 	/** Called if the DHT answers but knows no other node of this network for a while, and nobody connects. */
 	readonly onNobody: () => void;
 }
@@ -75,7 +75,7 @@ export class Swarm {
 			relay: this.relay,
 			topic: topicOf(options.name, dependencies.networkKey),
 			isDiscoverable: !options.isQuiet,
-			admits: (host) => this.#admits(host),
+			admits: (host) => this.#mayConnect(host),
 			onAccepted: (stream, isRelayed) => this.#onAccepted(stream, isRelayed),
 		});
 	}
@@ -163,7 +163,8 @@ export class Swarm {
 		});
 	}
 
-	#admits(host: string): boolean {
+	/** Asked before hole punching for an inbound connection starts. Reports a refusal. */
+	#mayConnect(host: string): boolean {
 		const now = performance.now();
 		const hasRoom = this.#linkCount < this.#options.links.most || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
 		const reason = hasRoom ? this.#dependencies.gate.check(parseHost(host) ?? "", now) : "too many links";
@@ -173,7 +174,7 @@ export class Swarm {
 
 	#onAccepted(stream: SecretStream, isRelayed: boolean): void {
 		stream.on("error", () => {});
-		// The DHT still forwards connections until the last link has ended.
+		// Connections still arrive between stop() and close().
 		if (this.#isStopped) return void stream.destroy();
 		this.#connecting.set(stream, "accepted");
 		stream.once("close", () => {

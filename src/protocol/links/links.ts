@@ -52,7 +52,7 @@ export class Links extends Map<number, PeerLink> {
 		this.#duplicates = new DuplicateLinks(options.id, (now, link, reason) => this.close(now, link, reason));
 	}
 
-	/** The link on which this node sends messages to another one. */
+	/** The link on which this node sends messages to the node with this id. */
 	to(id: number): PeerLink | undefined {
 		return this.#duplicates.active.get(id);
 	}
