@@ -63,12 +63,12 @@ async function importList(store: KnownStore, list: ListFile, { from, to }: Confi
 			const fact = parser.parseLine(line);
 			if (lines++ === MAX_PREAMBLE_LINES) checkFormat();
 			if (fact === null) continue;
-			if (typeof fact === "string") {
-				count(skippedCounts, fact);
-				continue;
+			// Instead of a fact, a bad line gives a text that says what is wrong with it.
+			if (typeof fact === "string") count(skippedCounts, fact);
+			else {
+				count(importedCounts, kindOf(fact));
+				yield fact;
 			}
-			count(importedCounts, kindOf(fact));
-			yield fact;
 		}
 		checkFormat();
 	}
@@ -81,6 +81,6 @@ async function importList(store: KnownStore, list: ListFile, { from, to }: Confi
 
 function kindOf({ factor, isComposite }: Fact): string {
 	if (factor !== undefined) return "factors";
-	// As in GIMPS's lists, "factored" means that factors were searched for, not that one was found.
+	// "Factored" here means that factors were searched for, not that one was found.
 	return isComposite === true ? "tested by others" : "factored by others";
 }

@@ -1,5 +1,5 @@
 // The commands key and dht, for private networks. key writes a new network key to a file that only its owner can read, and never overwrites a file.
-// dht runs a DHT bootstrap node, through which nodes with --join find each other. It learns their addresses, but cannot read their messages.
+// dht runs a bootstrap node of a distributed hash table, through which nodes with --join find each other. It learns their addresses, but cannot read their messages.
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -51,23 +51,8 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	describe: "Run a DHT bootstrap node for a private network",
 	builder: (yargs) => yargs.example("$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"),
 	handler: async ({ port, host }) => {
-		const { loadDht, openDht, portsFrom } = await import("../net/swarm/dht.ts");
-		const open = async (address: string): Promise<() => Promise<void>> => {
-			const close = await openDht({ package: await loadDht(), host: address, port }).catch((error: NodeJS.ErrnoException) => {
-				if (error.code === "EADDRINUSE")
-					throw new CommandError(`one of the UDP ports ${portsFrom(port)} is in use: give others with --port`);
-				throw error;
-			});
-			const instruction = `start each node with --join NAME --dht-bootstrap ${address}:${port}`;
-			process.stderr.write(`DHT bootstrap node on the UDP ports ${portsFrom(port)}: ${instruction}\n`);
-			if (host === null && address === LOOPBACK)
-				process.stderr.write(
-					"no network was found, so only nodes on this machine can connect: give the address of your network with --host\n",
-				);
-			return close;
-		};
 		let address = host ?? reachableAddress();
-		let close = await open(address);
+		let close = await openBootstrapNode(address, port, host === null);
 		let isStopping = false;
 		onEndSignal(() => {
 			isStopping = true;
@@ -80,10 +65,24 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 			if (isStopping || current[0] === undefined || current.includes(address)) continue;
 			await close();
 			address = current[0];
-			close = await open(address);
+			close = await openBootstrapNode(address, port, true);
 		}
 	},
 });
+
+/** Returns a function that closes the node. isDetected: whether the address was chosen by this command, not by the user. */
+async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
+	const { loadDht, openDht, portsFrom } = await import("../net/swarm/dht.ts");
+	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
+		if (error.code !== "EADDRINUSE") throw error;
+		throw new CommandError(`one of the UDP ports ${portsFrom(port)} is in use: give others with --port`);
+	});
+	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
+	process.stderr.write(`DHT bootstrap node on the UDP ports ${portsFrom(port)}: ${instruction}\n`);
+	if (isDetected && host === LOOPBACK)
+		process.stderr.write("found no network, so only nodes on this machine can connect: give the address of your network with --host\n");
+	return close;
+}
 
 /** Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an address that nodes can connect to. */
 function parseHost(text: string): string | null {

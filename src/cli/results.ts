@@ -35,8 +35,8 @@ export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
 	describe: "Print the results that a node has stored, as GIMPS JSON lines",
 	builder: (yargs) =>
 		yargs
-			.example("$0 results --port 5001", "print all results of the network that this node has, also while it is running")
-			.example("$0 results --mine --from 20000 --to 40000", "print its own results in a range"),
+			.example("$0 results --port 5001", "print the results of the whole network that this node has stored")
+			.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"),
 	handler: async (config, argv) => {
 		checkRange(config);
 		// The port has a default, so only the command line shows whether the user gave one.
@@ -74,7 +74,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 /** Returns why the results of a key are left out, or null if they are printed. */
 type ExclusionReason = (key: string) => string | null;
 
-/** Leaves out the results of all keys that the node does not trust. */
+/** Leaves out the results of keys that are not trusted yet, that were caught with a wrong result, or that signed two conflicting logs ("forked"). */
 function excludeUntrusted(reader: LedgerReader, folder: string): ExclusionReason {
 	const { standing, forks } = reader.values();
 	const trusted = new Set(standing.known).add(readPublicKey(folder));
@@ -98,7 +98,7 @@ function findDatabaseFolder({ "data-dir": dataDir, port, id }: Config<typeof RES
 	throw new CommandError(`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`);
 }
 
-/** The first pass. Counts the batches and, for each reason, the results that are left out, and finds the exponents that have several results. */
+/** The first of two passes. Counts the batches and, for each reason, the results that are left out, and finds the exponents that have several results. */
 function scan(reader: LedgerReader, range: BatchRange, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
 	const repeatedExponents = new Set<number>();

@@ -28,12 +28,13 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 	handler: async ({ minutes, workers, nice }, argv) => {
 		const totals = new TortureTotals();
 		const started = performance.now();
-		const log = (printRow: string): void => void process.stderr.write(`${printRow}\n`);
+		const log = (line: string): void => void process.stderr.write(`${line}\n`);
 		const progress = setInterval(() => {
 			const { squarings, errors, roundOff } = totals.all;
 			const time = `${duration((performance.now() - started) / 1000)} of ${duration(minutes * 60)}`;
 			log(`${time}, ${squarings} squarings, round-off ${roundOff.toFixed(3)}, errors: ${errors}`);
 		}, PROGRESS_INTERVAL_MS);
+		// The report is printed even if the run fails or is interrupted.
 		let failure: string | undefined;
 		await untilInterrupted(async (signal) => {
 			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch((error: Error) => {
@@ -42,7 +43,7 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 			signal.throwIfAborted();
 		}).finally(() => clearInterval(progress));
 		const seconds = (performance.now() - started) / 1000;
-		printReport(totals, { json: argv.json, seconds });
+		printReport(totals, seconds, argv.json);
 		const { errors, squarings } = totals.all;
 		if (failure !== undefined) throw new CommandError(failure);
 		if (errors > 0) throw new CommandError(`${plural(errors, "error")}: ${UNRELIABLE}`);
@@ -80,12 +81,12 @@ function emptyTotal(): Total {
 	return { lengths: new Set(), squarings: 0, roundOff: 0, errors: 0 };
 }
 
-function printReport({ all, kernels }: TortureTotals, { json, seconds }: { readonly json: boolean; readonly seconds: number }): void {
+function printReport({ all, kernels }: TortureTotals, seconds: number, isJson: boolean): void {
 	const rows = [...kernels.keys()].toSorted().map((kernel) => {
 		const total = kernels.get(kernel)!;
 		return { kernel, ...total, lengths: [...total.lengths].toSorted((a, b) => a - b) };
 	});
-	if (json) return void process.stdout.write(`${JSON.stringify({ seconds, errors: all.errors, kernels: rows })}\n`);
+	if (isJson) return void process.stdout.write(`${JSON.stringify({ seconds, errors: all.errors, kernels: rows })}\n`);
 	const printRow = (...cells: readonly string[]): void =>
 		void process.stdout.write(`${cells.map((cell, i) => (i === 0 ? cell.padEnd(12) : cell.padStart(16))).join(" ")}\n`);
 	printRow("kernel", "lengths", "words", "squarings", "round-off", "errors");

@@ -28,11 +28,7 @@ const nodeCount = parse.integer(0, CLUSTER_NODES_MAX);
 
 /** Options that a cluster passes on to each of its nodes. */
 export const SHARED_OPTIONS = {
-	workers: {
-		help: "compute processes, or all for one per core; with 0 the node does not search",
-		fallback: "1",
-		read: parse.workerCount(0),
-	},
+	workers: { help: "compute processes; all: one per core; 0: the node does not search", fallback: "1", read: parse.workerCount(0) },
 	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },
 	kernel: { help: `squaring kernel to use: ${KERNEL_CHOICES.join(", ")}`, fallback: "auto", read: parse.oneOf(KERNEL_CHOICES) },
 	memory: {
@@ -40,13 +36,9 @@ export const SHARED_OPTIONS = {
 		read: parse.integer(0, 16_777_216),
 	},
 	nice: { help: "priority of the compute processes, from 0 (normal) to 19 (lowest)", fallback: "19", read: parse.integer(0, 19) },
-	throttle: {
-		help: "percentage of the time spent computing; lower it to keep a laptop cool",
-		fallback: "100",
-		read: parse.integer(1, 100),
-	},
+	throttle: { help: "percentage of the time spent computing, to keep a laptop cool", fallback: "100", read: parse.integer(1, 100) },
 	search: {
-		help: "shared: nodes divide the exponents among them; alone: this node searches on its own",
+		help: "shared: nodes divide the exponents among themselves; alone: this node searches on its own",
 		fallback: "shared",
 		read: parse.oneOf(["shared", "alone"] as const),
 	},
@@ -57,11 +49,7 @@ export const SHARED_OPTIONS = {
 		fallback: "auto",
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
-	"prove-above": {
-		help: "make a proof for PRP tests that take longer than this many seconds",
-		fallback: "60",
-		read: parse.integer(0, 1e9),
-	},
+	"prove-above": { help: "make a proof if a PRP test takes more seconds than this", fallback: "60", read: parse.integer(0, 1e9) },
 	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
 	"double-check": {
 		help: "share of other nodes' results that this node tests again, from 0 to 1",
@@ -78,7 +66,7 @@ export const SHARED_OPTIONS = {
 	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_EVERY_MS),
 	"stale-after": secondsOption("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
 	"prime-ttl": {
-		help: "how many times a PRIME of this node may be forwarded",
+		help: "how many times a PRIME message from this node may be forwarded",
 		fallback: String(PRIME_TTL),
 		read: parse.integer(0, VALID_TTL_MAX),
 	},

@@ -29,6 +29,7 @@ const RETRYABLE_ERROR = /PrimeNet error (?!4[03-8]:)|(Error|Timeout): /;
 const SYSTEM_PYTHONS = process.platform === "win32" ? (["python", "py"] as const) : (["python3"] as const);
 
 interface AutoPrimeNetOptions {
+	/** The folder with worktodo.txt. */
 	readonly folder: string;
 	/** Where a Python virtual environment is created, if one is needed. */
 	readonly dataDir: string;
@@ -66,6 +67,7 @@ export class AutoPrimeNet {
 			throw new EngineError(
 				`there is no ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
+		// Only some versions of AutoPrimeNet need the Python package Requests.
 		const probe = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
 		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
 	}
@@ -86,17 +88,16 @@ export class AutoPrimeNet {
 	async exchange(): Promise<boolean> {
 		this.#stopped = new AbortController();
 		const { signal } = this.#stopped;
-		for (const seconds of [...RETRY_DELAYS_SECONDS, null]) {
-			let code: number | null;
-			do {
-				this.#needsRetry = false;
-				code = await this.run(0, "--timeout", "0");
-			} while (code === EXIT_ONLY_REGISTERED && !signal.aborted);
+		const delays = [...RETRY_DELAYS_SECONDS];
+		for (;;) {
+			this.#needsRetry = false;
+			const code = await this.run(0, "--timeout", "0");
 			if (signal.aborted || (code === 0 && !this.#needsRetry)) return true;
+			if (code === EXIT_ONLY_REGISTERED) continue;
 			if (code === EXIT_WRONG_USAGE) throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
-			if (seconds !== null) await sleep(1_000 * seconds, undefined, { signal }).catch(() => {});
+			if (delays.length === 0) return false;
+			await sleep(1_000 * delays.shift()!, undefined, { signal }).catch(() => {});
 		}
-		return false;
 	}
 
 	/** Runs AutoPrimeNet and returns its exit code. With 0 seconds it exits after one exchange; otherwise at the first requestWork() after that time. */
@@ -123,7 +124,7 @@ export class AutoPrimeNet {
 		});
 	}
 
-	/** Ends the child once its waiting time is over, so that start() runs a new one, which requests work. */
+	/** Makes the child exit, unless its waiting time is still running. The loop in start() then runs a new child, which requests work. */
 	requestWork(): void {
 		this.#child?.stdin?.write("\n");
 	}

@@ -27,7 +27,7 @@ export function withoutBom(text: ByteString): ByteString {
 /** Detects the encoding of a file. Returns its UTF-16 byte-order mark, if any, and functions that convert between its bytes and byte strings. */
 export function codecFor(file: Buffer) {
 	const encoding = encodingOf(file);
-	const bom = UTF16_BOMS.find((each) => file.subarray(0, each.length).equals(each)) ?? Buffer.alloc(0);
+	const bom = UTF16_BOMS.find((mark) => file.subarray(0, mark.length).equals(mark)) ?? Buffer.alloc(0);
 	if (encoding === "utf-8")
 		return { bom, decode: (bytes: Buffer) => bytes.toString("latin1"), encode: (text: ByteString) => Buffer.from(text, "latin1") };
 	const swapIfBigEndian = (units: Buffer): Buffer => (encoding === "utf-16be" ? units.swap16() : units);

@@ -1,4 +1,4 @@
-// Lock files, as GIMPS's programs use them for files that several of them change: only the process that has created FILE.lck may change FILE.lck may change FILE.
+// Lock files, as GIMPS's programs use them for files that several of them change: only the process that has created FILE.lck may change FILE.
 import { existsSync, linkSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -9,7 +9,7 @@ const REPORT_AFTER_MS = 2_000;
 /** AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock was probably left by a killed program. */
 const ADVISE_AFTER_MS = 600_000;
 const POLL_INTERVAL_MS = 50;
-/** Our locks contain this name. Only one gimps-node works in a folder at a time, so a lock with our name that we do not hold is stale. */
+/** Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock with this name was left by a killed process. */
 const OWNER = "gimps-node";
 /** Errors of file systems without hard links. Windows reports EISDIR on a memory stick. */
 const NO_HARD_LINKS: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS", "EISDIR"]);

@@ -1,5 +1,6 @@
 // Formats results as the JSON lines that GIMPS's programs write and its server accepts, with the same fields in the same order. The program's name is
-// always our own, and Prime95's secret security code is never imitated.
+// always our own, and the secret security code of GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or PRP-3
+// to base 3), a search for factors (TF for trial factoring, or P-1), or a certificate (Cert). A test's residue is the number that it ends with.
 import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
 import type { Certificate, FactorResult, ProofSummary, ProofVerdict, ResidueResult, TestKind, TestResult } from "../engine/engine.ts";
@@ -55,8 +56,9 @@ export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}
 export function gimpsProofVerdict(verdict: ProofVerdict): GimpsResult {
 	const { number, exponent, base, refusal, prime, res64, residueType, multiplicity } = verdict;
 	const isValid = refusal === null;
+	const status = prime ? "P" : "C";
 	return {
-		status: isValid ? (prime ? "P" : "C") : undefined,
+		status: isValid ? status : undefined,
 		exponent,
 		number,
 		worktype: `PRP-${base}`,
@@ -134,7 +136,7 @@ export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOpti
 		status: saysPrime(record) ? "P" : "C",
 		exponent,
 		worktype: isPrp ? "PRP-3" : "LL",
-		// The node did not run this test: it verified another node's proof.
+		// Set if the node did not run this test, but verified another node's proof.
 		verified: isByProof,
 		res64,
 		"residue-type": isPrp ? 1 : undefined,
@@ -185,12 +187,13 @@ export function resultSentence(result: GimpsResult): string {
 	return result["status"] === "P" ? `${number} is prime${proof}` : `${number} is not prime: residue ${field("res64")}${proof}`;
 }
 
-/** True if this result line completes the assignment. Several lines of a work file may have the same id, so the kind of work must match too. */
+/** True if this result line completes the assignment. Several lines of worktodo.txt may have the same id, so the kind of work must match too. */
 export function completes(assignment: Assignment, line: string): boolean {
 	const result: Readonly<Record<string, unknown>> = attempt(() => JSON.parse(line), {});
 	const { exponent, status, worktype } = result;
 	if (Number(exponent) !== assignment.exponent) return false;
 	if (status === "F") return true;
+	// Some programs write the names of fields in upper case.
 	const isAtLeast = (name: string, min: number): boolean => Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
 	if (assignment.type === "test") return worktype === "LL" || String(worktype).startsWith("PRP-");
 	if (worktype !== assignment.type) return false;

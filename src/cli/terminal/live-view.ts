@@ -36,6 +36,7 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 	const lastAnsweredPid = new Map<number, number | null>();
 
 	const memberOf = (node: ClusterNode): Member => {
+		// `latest` holds the last event of each type that the dashboard has for this node.
 		const { name = null, latest = {} } = http.nodes.list.find(({ id }) => id === node.id) ?? {};
 		const isReachable = latest.reach?.["reachable"] === true;
 		if (isReachable) lastAnsweredPid.set(node.id, node.pid);

@@ -17,6 +17,7 @@ export function isWorkFolder(folder: string): boolean {
 	return existsSync(join(folder, "worktodo.txt")) || existsSync(join(folder, DATA_DIR, STATUS_FILE));
 }
 
+/** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
 	const reason = obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: create it, or give another`);
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
@@ -48,7 +49,7 @@ export function workReport(folder: string, isJson: boolean): string {
 
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent } = report;
 	return [
-		`folder   ${folder}: ${running ? (paused ?? "at work") : "not running; start it again with: gimps-node work"}`,
+		`folder   ${folder}: ${running ? (paused ?? "working") : "not running; start it again with: gimps-node work"}`,
 		...workers.map(({ worker, exponent, kind, percent }) =>
 			exponent === undefined ? `worker ${worker} is idle` : `worker ${worker} M${exponent} ${kind} ${percent?.toFixed(2)} %`,
 		),

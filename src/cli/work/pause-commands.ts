@@ -32,10 +32,10 @@ function define(command: "pause" | "resume", describe: string): Command {
 		handler: ({ dir }) => {
 			checkFolder(dir);
 			const dataDir = join(dir, DATA_DIR);
-			const resume = isPausedByUser(dataDir) ? "continues" : "was not paused";
-			const outcomes = { resume, pause: "pauses within a second, and stays paused after a restart; gimps-node resume continues it" };
+			const resumeOutcome = isPausedByUser(dataDir) ? "continues" : "was not paused";
+			const pauseOutcome = "pauses within a second, and stays paused after a restart; gimps-node resume continues it";
 			setPausedByUser(dataDir, command === "pause");
-			process.stderr.write(`the work in ${dir} ${outcomes[command]}\n`);
+			process.stderr.write(`the work in ${dir} ${command === "pause" ? pauseOutcome : resumeOutcome}\n`);
 		},
 	});
 }

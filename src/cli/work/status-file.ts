@@ -24,6 +24,7 @@ export type WorkStatus = ReturnType<typeof statusOf>;
 
 /** Writes the files atomically every few seconds, and whenever the returned function is called. Calling it with false writes them a last time. */
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => void {
+	/** Repeated failures are reported only once. */
 	let hasFailed = false;
 	const write = (isRunning: boolean): void => {
 		if (!isRunning) clearInterval(timer);

@@ -32,7 +32,7 @@ const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT
 	reading = iif(factor IS NULL AND excluded.factor IS NOT NULL, excluded.reading, reading), factor = coalesce(factor, excluded.factor),
 	bits = max(bits, excluded.bits), b1 = max(b1, excluded.b1), b2 = max(b2, excluded.b2),
 	composite = max(composite, excluded.composite), ll = coalesce(ll, excluded.ll), prp = coalesce(prp, excluded.prp)`;
-/** A node must not block while a long list is being imported. */
+/** Short, because a node must not block while a long list is being imported. */
 const BUSY_TIMEOUT_MS = 20;
 
 /** Unverified reports about an exponent. */
@@ -46,7 +46,7 @@ export interface ReportedWork {
 	readonly prp: string | null;
 }
 
-/** Methods throw the errors of SQLite. */
+/** Unless noted otherwise, methods throw SQLite's own errors. */
 export class KnownStore {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
@@ -71,7 +71,7 @@ export class KnownStore {
 		return existsSync(pathIn(dataDir));
 	}
 
-	/** Imports a whole list or, if it fails, nothing of it. */
+	/** Imports a list in one transaction, and reports errors of the database as LedgerError. time: Unix seconds. */
 	async add(name: string, time: number, facts: AsyncIterable<Fact>): Promise<void> {
 		try {
 			this.#database.exec("BEGIN IMMEDIATE");

@@ -50,7 +50,7 @@ export class ListParser {
 		this.#to = to;
 	}
 
-	/** The first line of the file, if no line so far was understood. Otherwise null. */
+	/** The first non-empty line, if no line so far was understood. Otherwise null. */
 	get unknownFormat(): string | null {
 		return this.#isRecognized ? null : this.#firstNotUnderstood;
 	}
@@ -90,7 +90,7 @@ export class ListParser {
 		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
-	/** True for prime exponents in the range that this program is able to test. */
+	/** True for prime exponents in the requested range that this program can test. */
 	readonly #isWanted = (exponent: number): boolean =>
 		exponent >= Math.max(3, this.#from) && exponent <= Math.min(this.#to, LARGEST_EXPONENT) && isPrime(exponent);
 }

@@ -34,7 +34,7 @@ describe("the status of a work folder", () => {
 		expect(isWorkFolder(folder)).toBe(true);
 		expect(workReport(folder, false)).toBe(
 			[
-				`folder   ${folder}: at work`,
+				`folder   ${folder}: working`,
 				"worker 1 M89 LL 12.50 %",
 				"lines    2 left in worktodo.txt, all done in 2 h",
 				"results  3; prime: M61; with a factor: 1",
