@@ -1,16 +1,16 @@
-// A batch of a journal: a block of results that one key signed. It contains the hash of the batch before it, so that no journal can be rewritten unnoticed.
-// This file checks the form of batches, and makes the text that is signed and hashed. Signatures and hashes are computed elsewhere.
+// A batch is a signed group of records (results), and the unit in which a node appends to its journal, the log that it publishes. Each batch contains the
+// hash of the previous one, so a journal cannot be rewritten unnoticed. This file parses batches and builds the text that is signed and hashed.
 import { MAX_BATCHES_PER_MESSAGE } from "./limits.ts";
-import { isCount, isKey, isWireRecord, type ResultRecord, recordsIn, type WireRecord } from "./record.ts";
+import { isCount, isKey, isWireRecord, type ResultRecord, resultsIn, type WireRecord } from "./record.ts";
 
 export interface Batch {
 	/** The journal's owner: an Ed25519 public key, 43 characters of base64url. */
 	readonly key: string;
-	/** The number of the batch: 1, 2, 3 ... */
+	/** The position of the batch in its journal: 1, 2, 3 ... */
 	readonly seq: number;
 	/** The SHA-256 of the previous batch's text, 43 characters of base64url; empty for the first batch. */
 	readonly prev: string;
-	/** When the batch was made, by its owner's clock: Unix seconds. */
+	/** When the batch was written, by its owner's clock: Unix seconds. */
 	readonly time: number;
 	/** All records as received, even those of unknown kinds, because the signature covers them. */
 	readonly records: readonly WireRecord[];
@@ -24,10 +24,10 @@ export interface HashedBatch {
 }
 
 export const MAX_RECORDS_PER_BATCH = 500;
-/** The greatest length of a batch as JSON. Two batches fit into a line of 64 KiB. */
+/** The limit for a batch's text. Two batches fit into a line of 64 KiB. */
 export const MAX_BATCH_BYTES = 32 * 1_024 - 512;
 
-/** The text that is signed and hashed, in UTF-8. */
+/** The text that is signed and hashed. The protocol calls a batch a "page". */
 export function batchText(batch: Omit<Batch, "sig">): string {
 	return JSON.stringify(["gimps-node page", batch.key, batch.seq, batch.prev, batch.time, batch.records]);
 }
@@ -48,13 +48,13 @@ function readBatch(value: unknown): Batch | undefined {
 
 export function readBatches(value: unknown): Batch[] | undefined {
 	if (!Array.isArray(value) || value.length < 1 || value.length > MAX_BATCHES_PER_MESSAGE) return undefined;
-	const batches = value.flatMap((batch) => readBatch(batch) ?? []);
-	return batches.length === value.length ? batches : undefined;
+	const batches = value.map(readBatch);
+	return batches.every((batch) => batch !== undefined) ? batches : undefined;
 }
 
-/** The records of a batch, without those of unknown kinds. */
+/** The factors and residues in a batch. Records of other kinds are left out. */
 export function recordsOf({ records }: Pick<Batch, "records">): ResultRecord[] {
-	return records.flatMap(recordsIn);
+	return records.flatMap(resultsIn);
 }
 
 /** The fields of a JSON object; none for any other value. */
@@ -62,7 +62,7 @@ export function fieldsOf(value: unknown): { readonly [name: string]: unknown } {
 	return typeof value === "object" && value !== null ? { ...value } : {};
 }
 
-/** A hash has as many characters as a key. */
+/** A SHA-256 hash has the same form as a key. */
 export const isHash = isKey;
 
 export function isSignature(value: unknown): value is string {

@@ -1,12 +1,15 @@
-// Decides quickly whether an exponent p can give a Mersenne prime 2^p - 1 at all: p has to be prime, and 2^p - 1 must not have a small factor 2kp + 1.
-// The result is exact for every safe integer. It takes some 2 us for exponents that can be tested here, and never a millisecond.
-// Also has the exact tests for small numbers, powers modulo a number, and the list of the known Mersenne primes.
+// Number theory for choosing exponents. The main part is the quick check: 2^p - 1 can only be prime if p is prime and 2^p - 1 has no small factor of the
+// form 2kp + 1. The check never rules out a prime, and takes about 2 us for an exponent that the engine can test, and less than 1 ms for any safe integer.
+// The file also has a primality test for exponents, a Lucas-Lehmer test for small ones, the check of a factor, and the list of known Mersenne primes.
 
 /** The largest exponent that the engine's transforms can test. */
 export const LARGEST_EXPONENT = 280_000_000;
 
-/** The quick check tries this many factors 2kp + 1 before any longer test. It refutes most false claims. */
-const FACTORS_TRIED = 40;
+/** The quick check tries the factors 2kp + 1 up to this k. */
+const MAX_K = 40;
+/** mayDivide() depends only on the remainder modulo this number. */
+const WHEEL = 8 * 3 * 5 * 7 * 11 * 13;
+const FIRST_PRIMES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
 
 /** The exponents above the given one that pass the quick check, in order. */
 export function* exponentsAbove(exponent: number): Generator<number> {
@@ -15,7 +18,7 @@ export function* exponentsAbove(exponent: number): Generator<number> {
 		if (!refutes(candidate)) yield candidate;
 }
 
-/** The quick check: whether 2^exponent - 1 is composite because the exponent is, or because it has a factor 2kp + 1 with a small k. */
+/** The quick check. True if the exponent is not prime or 2^exponent - 1 has a small factor, so that no test is needed. */
 export function refutes(exponent: number): boolean {
 	return !isPrime(exponent) || hasSmallFactor(exponent);
 }
@@ -28,9 +31,9 @@ export function isMersenne(exponent: number): boolean {
 	return exponent === 2 || s === 0n;
 }
 
-/** Whether 2^p - 1 has a proper factor 2kp + 1 with k up to FACTORS_TRIED, for a prime p. */
+/** Whether 2^p - 1 has a proper factor 2kp + 1 with k up to MAX_K, for a prime p. */
 export function hasSmallFactor(exponent: number): boolean {
-	for (let k = 1; k <= FACTORS_TRIED; k++) {
+	for (let k = 1; k <= MAX_K; k++) {
 		const factor = 2 * k * exponent + 1;
 		if (exponent < 64 && factor >= 2 ** exponent - 1) return false;
 		if (mayDivide(2 * k * (exponent % WHEEL) + 1) && divides(exponent, k)) return true;
@@ -38,16 +41,11 @@ export function hasSmallFactor(exponent: number): boolean {
 	return false;
 }
 
-/**
- * Whether q can be a prime factor, given q modulo WHEEL: it has to be 1 or 7 modulo 8 and not divisible by 3, 5, 7, 11 or 13. None of these
- * divides 2^p - 1 for a prime p > 3 (7 does for p = 3, but is 2^3 - 1 itself), so neither does a multiple of them.
- */
+/** A cheap filter: a factor of 2^p - 1 is 1 or 7 modulo 8, and for a prime p > 3 it is not a multiple of 3, 5, 7, 11 or 13. */
 function mayDivide(factor: number): boolean {
 	if (factor % 8 !== 1 && factor % 8 !== 7) return false;
 	return factor % 3 !== 0 && factor % 5 !== 0 && factor % 7 !== 0 && factor % 11 !== 0 && factor % 13 !== 0;
 }
-
-const WHEEL = 8 * 3 * 5 * 7 * 11 * 13;
 
 /** Whether 2kp + 1 divides 2^p - 1. */
 function divides(exponent: number, k: number): boolean {
@@ -62,7 +60,7 @@ function divides(exponent: number, k: number): boolean {
  */
 export function isPrime(n: number): boolean {
 	if (n < 2) return false;
-	for (const base of BASES) {
+	for (const base of FIRST_PRIMES) {
 		if (n === base) return true;
 		if (n % base === 0) return false;
 	}
@@ -70,12 +68,11 @@ export function isPrime(n: number): boolean {
 	let odd = (n - 1) / 2;
 	let twos = 1;
 	for (; odd % 2 === 0; odd /= 2) twos++;
-	const bases = n <= LARGEST_EXPONENT ? [2, 7, 61] : BASES;
+	const bases = n <= LARGEST_EXPONENT ? [2, 7, 61] : FIRST_PRIMES;
 	return bases.every((base) => isStrongProbablePrime(n, base, odd, twos));
 }
 
-const BASES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
-
+/** One round of the Miller-Rabin test, for n - 1 = odd * 2^twos. */
 function isStrongProbablePrime(n: number, base: number, odd: number, twos: number): boolean {
 	const raise = (value: number, exponent: number): number =>
 		n <= LARGEST_EXPONENT ? powerModulo(value, exponent, n) : Number(powerModuloBig(BigInt(value), BigInt(exponent), BigInt(n)));
@@ -97,34 +94,34 @@ export function dividesMersenne(exponent: number, factor: string): boolean {
 	return powerModuloBig(2n, BigInt(exponent), divisor) === 1n;
 }
 
-// Exact powers modulo an odd number, computed in doubles, which is a hundred times as fast as BigInt. Moduli and the numbers that are squared have to
-// stay below 30 billion, so that no product or sum reaches 2^53.
+// Exact modular powers in floating point, which is a hundred times as fast as BigInt. The modulus and every number that is squared must stay below
+// 30 billion, so that no product or sum reaches 2^53.
 
-/** A factor is split into a high and a low part at this value, so that the product of each part is exact. */
-const PART = 2 ** 17;
-/** A power below this can be squared without a reduction. */
-const PLAIN_LIMIT = 4_096;
+/** To square a number, one operand is split into a high and a low part at this value, so that both partial products are exact. */
+const SPLIT = 2 ** 17;
+/** Such a small power can be squared without reducing it. */
+const NO_REDUCTION_BELOW = 4_096;
 
 /**
- * base^exponent modulo an odd modulus below 30 billion. The exponent is positive and below 2^31. Either the base is at most 100 and base * modulus / 2 is
- * below 30 billion too, or the exponent is a power of two and the base is any number below 30 billion.
+ * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless it is a power of two, the base must be at
+ * most 100, and base * modulus / 2 below 30 billion.
  */
 function powerModulo(base: number, exponent: number, modulus: number): number {
 	const inverse = 1 / modulus;
 	let shift = 31 - Math.clz32(exponent);
 	let power = base;
-	while (shift > 0 && power < PLAIN_LIMIT) power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
+	while (shift > 0 && power < NO_REDUCTION_BELOW) power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
 	while (shift > 0) {
-		const high = Math.floor(power / PART);
-		const partial = nearest(power * high, modulus, inverse) * PART + power * (power - high * PART);
-		power = nearest(partial, modulus, inverse) * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
+		const high = Math.floor(power / SPLIT);
+		const partial = centredRemainder(power * high, modulus, inverse) * SPLIT + power * (power - high * SPLIT);
+		power = centredRemainder(partial, modulus, inverse) * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
 	}
-	const residue = nearest(power, modulus, inverse);
+	const residue = centredRemainder(power, modulus, inverse);
 	return residue < 0 ? residue + modulus : residue;
 }
 
-/** The remainder of the division that is closest to 0. Rounding decides between half the modulus and its negative. */
-function nearest(value: number, modulus: number, inverse: number): number {
+/** The remainder that is closest to 0, so it may be negative. `inverse` is 1 / modulus. */
+function centredRemainder(value: number, modulus: number, inverse: number): number {
 	return value - Math.floor(value * inverse + 0.5) * modulus;
 }
 
@@ -137,7 +134,7 @@ function powerModuloBig(base: bigint, exponent: bigint, modulus: bigint): bigint
 	return result;
 }
 
-/** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). They decide claims that take too long to test, never a search. */
+/** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). They are used to judge claims, not to find primes. */
 const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941, 11_213, 19_937, 21_701,
 	23_209, 44_497, 86_243, 110_503, 132_049, 216_091, 756_839, 859_433, 1_257_787, 1_398_269, 2_976_221, 3_021_377, 6_972_593, 13_466_917,
@@ -145,7 +142,7 @@ const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 	82_589_933, 136_279_841,
 ]);
 
-/** GIMPS has tested every exponent up to the 49th of them at least twice, so the list is complete up to here. */
+/** GIMPS has tested every exponent up to this Mersenne prime at least twice, so the list is complete up to here. */
 export const LIST_COMPLETE_TO = 74_207_281;
 
 export function isKnown(exponent: number): boolean {

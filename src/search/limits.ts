@@ -1,56 +1,51 @@
-// Limits and periods that several files of the search share, each with the reason for its value. All others are in the file that uses them.
-// docs/SEARCH.md explains the rules to which they belong.
+// The limits and intervals that several files of the shared search use, each with the reason for its value. docs/SEARCH.md explains the rules behind them.
+// In short: a node reserves blocks of neighbouring exponents by announcing a lease, tests them, and publishes the results in its journal, a signed
+// append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the messages that carry all this (payloads.ts).
 
-/** Every node tests the exponents below this itself: each takes a millisecond or two at most, which is less than a message about it. */
+/** Every node tests the exponents below this one itself: each test takes a millisecond or two at most, which is cheaper than a message about it. */
 export const MIN_SHARED_EXPONENT = 4_096;
 
 /** A node takes blocks for about this much work at a time, according to its own measured speed. */
 export const WORK_PER_LEASE_MS = 20_000;
-
-/**
- * The shortest lease; nodes with long tests take longer ones. It ends after this time unless it is renewed. Three times WORK_PER_LEASE_MS: a short delay loses nothing,
- * and the work of a dead node is soon free.
- */
+/** Three times WORK_PER_LEASE_MS: a short delay does not end the lease, yet the blocks of a dead node are soon free. Long tests get longer leases. */
 export const MIN_LEASE_SECONDS = 60;
-/** After this time nearly all nodes have received a new lease. A new partner is sent all leases at once. */
-export const LEASE_PROPAGATION_MS = 3_000;
-/** A lease for a longer time is rejected. */
+/** Leases that claim to last longer are rejected. */
 export const MAX_LEASE_SECONDS = 3_600;
-/** The most blocks in one lease: what the fastest machine takes at a time at the smallest exponents. */
+/** A new lease reaches nearly all nodes within this time. */
+export const LEASE_PROPAGATION_MS = 3_000;
+/** As many blocks as the fastest machine takes at a time at the smallest exponents. */
 export const MAX_BLOCKS_PER_LEASE = 64;
-/** The most leases in one LEASE. The longest takes less than 1 KiB, so all of them fit into a line of 64 KiB. */
+/** A lease takes less than 1 KiB, so this many fit into a line of 64 KiB. */
 export const MAX_LEASES_PER_MESSAGE = 64;
 
-/** A result waits at most this long for its batch. A crash can cost that much work, while a shorter time would only make more batches. */
+/** A result waits up to this long to be written in a batch. A crash can lose that much work; a shorter interval would produce more batches. */
 export const BATCH_INTERVAL_MS = 5_000;
-/** The most keys that have a journal here. Untrusted ones make room for newer ones. */
+/** When a node has this many journals, it deletes some of untrusted keys to make room for new ones. */
 export const MAX_JOURNALS = 10_000;
-/** If a table has no room for something new, this share of the room is freed at once, so that this happens rarely. */
+/** When a bounded collection is full, this fraction of it is evicted at once, so that eviction is rare. */
 export const EVICTION_FRACTION = 1 / 16;
 
-/** The most journals that one HAVE names: 16 KiB. */
+/** A head identifies the last batch of one journal. This many make a HAVE of 16 KiB. */
 export const MAX_HEADS_PER_MESSAGE = 256;
-/** The most batches of one journal in one request. */
+/** A want is a request for consecutive batches of one journal. */
 export const MAX_BATCHES_PER_WANT = 8;
-/** The most requests in one WANT. */
 export const MAX_WANTS_PER_MESSAGE = 64;
-/** The most batches in one RESULT. */
 export const MAX_BATCHES_PER_MESSAGE = 64;
-/** A RESULT with this many bytes of batches is full: with another batch of the greatest length it still fits into a line of 64 KiB. */
+/** No batch is added to a RESULT that has this many bytes. A shorter one still fits into a line of 64 KiB after the largest batch is added. */
 export const FULL_RESULT_BYTES = 24 * 1_024;
-/** If a request brings nothing for this time, another partner is asked. */
+/** If a peer sends nothing in answer to a request for this long, another peer is asked. */
 export const WANT_TIMEOUT_MS = 10_000;
 
-/** The bytes of a proof file that are requested at once: 32 KiB on a line. */
+/** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
 export const PROOF_PIECE_BYTES = 24_576;
-/** The most proof files that a node fetches or checks at the same time, one of each key, and that it sends to one partner. A file is up to 450 MB long. */
+/** How many proof files a node fetches or checks at the same time, and how many it sends to one peer. A file is up to 450 MB long. */
 export const MAX_CONCURRENT_PROOFS = 4;
 
-/** A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a young network would make twice as many tests. */
+/** A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a new network would run twice as many tests. */
 export const CONFIRMATIONS_FOR_TRUST = 3;
-/** Longer tests are not made only to find out whether a key can be trusted. */
+/** A node does not repeat a test that takes longer than this just to find out whether a key can be trusted. */
 export const MAX_TRUST_CHECK_MS = 60_000;
-/** The share of the results of trusted keys that other nodes test again. */
+/** The fraction of the results of trusted keys that other nodes test again. */
 export const DOUBLE_CHECK_SHARE = 1 / 20;
-/** A check that takes more than a minute is made only up to this multiple of the lowest open exponent, so that results far above cannot stop the search. */
+/** Checks longer than MAX_TRUST_CHECK_MS are run only up to this multiple of the lowest open exponent, so results far above cannot stall the search. */
 export const MAX_CHECK_FRONTIER_RATIO = 2;

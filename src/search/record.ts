@@ -1,6 +1,6 @@
-// The records of a journal, the signed log of a node's results. Most are a result for one exponent: a factor, or the residue of a test. On the wire and on
-// disk a record is a short array.
-// Reading never throws. A record of an unknown kind stays in its batch and is otherwise ignored, so that later versions can add kinds.
+// The records that a node publishes in its journal, its signed log. Most are a result for one exponent: a factor, or the residue of a test. A result has
+// three forms: an object (ResultRecord), a short array for messages and the database (WireRecord), and four numbers for memory (PackedRecord).
+// A record of an unknown kind is accepted and ignored, so that later versions can add kinds.
 import { LARGEST_EXPONENT } from "./exponents.ts";
 
 export type ResultRecord = FactorRecord | ResidueRecord;
@@ -12,40 +12,38 @@ export interface FactorRecord {
 	readonly factor: string;
 	/** The first bound (B1) if the factor was found by P-1, not by trial factoring. */
 	readonly b1?: number;
-	/** Whether the factor comes from an imported list (see factorLists), so that the journal's owner is not the finder. */
+	/** Set if the factor comes from an imported list, so the journal's owner did not find it. */
 	readonly isListed?: true;
 }
+
+export type ListedFactor = Pick<FactorRecord, "exponent" | "factor">;
 
 export interface ResidueRecord {
 	readonly kind: "LL" | "PRP";
 	readonly exponent: number;
 	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for a Lucas-Lehmer test, and of a type 1 residue for PRP. */
 	readonly res64: string;
-	/** The number of bits by which the start value was shifted to the left. Two tests with different shifts do not make the same hardware error. */
+	/** The number of bits by which the start value was shifted to the left. Two tests with different shifts do not suffer the same hardware error. */
 	readonly shift: number;
-	/** Whether the owner checked another key's proof of a PRP test, instead of testing the exponent. The shift is 0 then. */
+	/** Set if the journal's owner checked another key's proof of a PRP test instead of running the test. The shift is then 0. */
 	readonly isByProof?: true;
 }
 
-/** The keys that had leased an exponent when its prime was first announced, as the journal's owner saw it: [exponent, "C", key, ...]. */
+/** A witness statement: the keys that had reserved an exponent when the journal's owner first learned of its prime. */
 export interface FinderRecord {
 	readonly exponent: number;
-	/** Ed25519 public keys, at most FINDERS_NAMED. The most likely finder comes first. */
+	/** Ed25519 public keys, at most MAX_FINDERS. The most likely finder comes first. */
 	readonly keys: readonly string[];
 }
 
-/**
- * A record as it is sent and stored: [exponent, kind, ...], with the kinds F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
- * (finders) and P (proof).
- */
+/** The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders) and P (proof, see payloads.ts). */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
-/** The most elements of a record of any kind, including the exponent and the kind. */
-const RECORD_FIELDS = 8;
-/** The most keys in a record of finders. */
-export const FINDERS_NAMED = RECORD_FIELDS - 2;
-/** The longest factor that a record may contain. Factors from trial factoring are much shorter, but P-1 may find long ones. */
-const LARGEST_FACTOR_DIGITS = 100;
+/** Including the exponent and the kind. */
+const MAX_RECORD_FIELDS = 8;
+export const MAX_FINDERS = MAX_RECORD_FIELDS - 2;
+/** Factors from trial factoring are much shorter, but P-1 may find long ones. */
+const MAX_FACTOR_DIGITS = 100;
 
 /** Whether the record claims that 2^exponent - 1 is prime. */
 export function saysPrime(record: ResultRecord): boolean {
@@ -70,13 +68,14 @@ export const FACTOR = 0;
 export const LL = 1;
 export const PRP = 2;
 
-/** A record as four numbers. This form saves memory, because there may be a million records. */
+/** The compact form of a result. A node may hold a million of them. */
 export interface PackedRecord {
+	/** FACTOR, LL or PRP. */
 	readonly kind: number;
 	/** The upper and lower half of res64; 0 for a factor. */
 	readonly high: number;
 	readonly low: number;
-	/** 0 for a factor, and for a PRP residue that comes from the check of a proof. A long test has this shift by chance only once in a million times. */
+	/** 0 for a factor, and for a PRP residue that comes from the check of a proof. A long test draws the shift 0 only once in a million times. */
 	readonly shift: number;
 }
 
@@ -90,26 +89,26 @@ export function packed(record: ResultRecord): PackedRecord {
 	return { kind: kind === "LL" ? LL : PRP, high, low: Number.parseInt(res64.slice(8), 16), shift };
 }
 
-/** Whether the value is a well-formed record. Its kind may be unknown here. */
+/** Whether the value is a well-formed record. Its kind may be unknown to this version. */
 export function isWireRecord(wire: unknown): wire is WireRecord {
-	if (!Array.isArray(wire) || wire.length < 2 || wire.length > RECORD_FIELDS) return false;
+	if (!Array.isArray(wire) || wire.length < 2 || wire.length > MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
 	if (!isCount(exponent) || exponent < 3 || exponent > LARGEST_EXPONENT || typeof kind !== "string") return false;
 	if (kind === "L" || kind === "R") return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
 	if (kind === "V") return wire.length === 3 && isResidue(first);
 	if (kind === "K") return wire.length === 4 && isCount(first) && first >= exponent && typeof second === "string";
 	if (kind !== "F") return true;
-	if (wire.length > 4 || typeof first !== "string" || first.length > LARGEST_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first)) return false;
+	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first)) return false;
 	return second === undefined || isCount(second);
 }
 
-/** The highest exponent of the record. Its first element is the lowest. */
+/** The highest exponent that the record covers. Only a list of factors covers more than one. */
 export function lastExponentOf([exponent, kind, last]: WireRecord): number {
 	return kind === "K" ? Number(last) : exponent;
 }
 
-/** The results in a well-formed record; none if its kind is unknown here. */
-export function recordsIn(wire: WireRecord): ResultRecord[] {
+/** The results in a well-formed record; none if it is of another kind. */
+export function resultsIn(wire: WireRecord): ResultRecord[] {
 	const [exponent, kind, first, second] = wire;
 	const text = first as string;
 	switch (kind) {
@@ -128,7 +127,7 @@ export function recordsIn(wire: WireRecord): ResultRecord[] {
 	}
 }
 
-export function finderRecord({ exponent, keys }: FinderRecord): WireRecord {
+export function findersToWire({ exponent, keys }: FinderRecord): WireRecord {
 	return [exponent, "C", ...keys];
 }
 
@@ -151,21 +150,22 @@ function isResidue(value: unknown): boolean {
 	return typeof value === "string" && /^[0-9A-F]{16}$/.test(value);
 }
 
-// Imported factors, many in one record: [first exponent, "K", last exponent, "0 17 3 1024 ..."]. The text has two numbers for each factor 2kp + 1: half
-// the difference between p and the previous exponent, and k. This takes a fifth of the space of separate records.
+// Imported factors are packed many to a record: [first exponent, "K", last exponent, text]. For each factor 2kp + 1 the text has two numbers: half the
+// distance from the previous exponent to p, and k. For example, 23 and 47, the factors for p = 11 and p = 23, become [11, "K", 23, "0 1 6 1"].
+// This takes a fifth of the space of separate records.
 
-/** The most characters of one list, before its last factor is added. It then fits into a batch of 32 KiB. */
-const LIST_LENGTH = 30 * 1_024;
+/** No factor is added to a text that is longer than this, so that the record fits into a batch of 32 KiB. */
+const FULL_LIST_LENGTH = 30 * 1_024;
 
-/** Packs the factors into as few records as possible. The exponents must be ascending, each once. */
-export function factorLists(factors: readonly Pick<FactorRecord, "exponent" | "factor">[]): WireRecord[] {
+/** Packs the factors into as few records as possible. The exponents must be strictly ascending. */
+export function packFactors(factors: readonly ListedFactor[]): WireRecord[] {
 	const lists: WireRecord[] = [];
 	let first = 0;
 	let previous = 0;
 	let text = "";
 	for (const { exponent, factor } of factors) {
 		const k = (BigInt(factor) - 1n) / (2n * BigInt(exponent));
-		if (text.length > LIST_LENGTH) {
+		if (text.length > FULL_LIST_LENGTH) {
 			lists.push([first, "K", previous, text]);
 			text = "";
 		}
@@ -177,16 +177,16 @@ export function factorLists(factors: readonly Pick<FactorRecord, "exponent" | "f
 	return lists;
 }
 
-/** Reads such a record. Stops at the first malformed number, since anybody may have written the text. */
+/** Unpacks a list of factors. Stops at the first malformed number, since anybody may have written the text. */
 function factorsIn(list: WireRecord): FactorRecord[] {
-	const [first, , , text] = list;
-	const words = String(text).split(" ");
+	const words = String(list[3]).split(" ");
 	const factors: FactorRecord[] = [];
-	let exponent = first;
-	for (let at = 0; at + 1 < words.length; at += 2) {
-		const step = Number(words[at]);
-		const k = words[at + 1]!;
-		if (!isCount(step) || (step === 0) !== (at === 0) || !/^[1-9]\d*$/.test(k) || k.length > LARGEST_FACTOR_DIGITS) break;
+	let [exponent] = list;
+	for (let index = 0; index + 1 < words.length; index += 2) {
+		const step = Number(words[index]);
+		const k = words[index + 1]!;
+		const isStepValid = index === 0 ? step === 0 : isCount(step) && step > 0;
+		if (!isStepValid || !/^[1-9]\d*$/.test(k) || k.length > MAX_FACTOR_DIGITS) break;
 		exponent += 2 * step;
 		if (exponent > lastExponentOf(list)) break;
 		factors.push({ kind: "factor", exponent, factor: String(2n * BigInt(k) * BigInt(exponent) + 1n), isListed: true });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { factorLists, isWireRecord, recordsIn } from "../../src/search/record.ts";
+import { packFactors, isWireRecord, resultsIn } from "../../src/search/record.ts";
 import { MAX_BATCH_BYTES, recordsOf } from "../../src/search/batch.ts";
 
 const FACTORS = [
@@ -12,7 +12,7 @@ const FACTORS = [
 
 describe("a list of factors in one record", () => {
 	it("is read back unchanged, and marks the factors as imported", () => {
-		const record = factorLists(FACTORS)[0]!;
+		const record = packFactors(FACTORS)[0]!;
 		expect(isWireRecord(JSON.parse(JSON.stringify(record)))).toBe(true);
 		const read = recordsOf({ records: [record, [127, "L", "0000000000000000", 5]] });
 		expect(read).toEqual([
@@ -34,8 +34,8 @@ describe("a list of factors in one record", () => {
 			`0 1 6 ${"9".repeat(200)}`,
 			"0 1  ",
 		])
-			expect(recordsIn([11, "K", 1277, text]), text).toEqual([first]);
-		expect(recordsIn([11, "K", 1277, ""])).toEqual([]);
+			expect(resultsIn([11, "K", 1277, text]), text).toEqual([first]);
+		expect(resultsIn([11, "K", 1277, ""])).toEqual([]);
 		for (const bad of [
 			[11, "K", 7, "0 1"],
 			[11, "K", 23],
@@ -50,7 +50,7 @@ describe("a list of factors in one record", () => {
 			exponent: 140_000_001 + 40 * i,
 			factor: String(2n * 1277n * 10n ** 95n + 1n),
 		}));
-		const lists = factorLists(factors);
+		const lists = packFactors(factors);
 		expect(lists.length).toBeGreaterThan(10);
 		expect(Math.max(...lists.map((list) => JSON.stringify([list]).length))).toBeLessThan(MAX_BATCH_BYTES - 400);
 		expect(recordsOf({ records: lists }).map(({ exponent }) => exponent)).toEqual(factors.map(({ exponent }) => exponent));

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import { readBatches, recordsOf } from "../../src/search/batch.ts";
-import { charactersOf, proofRecord, proofsOf, readProofPiece } from "../../src/search/payloads.ts";
-import { isWireRecord, recordsIn, toWire, type WireRecord } from "../../src/search/record.ts";
+import { base64Length, proofToWire, proofsOf, readProofPiece } from "../../src/search/payloads.ts";
+import { isWireRecord, resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
 
 const HASH = "a-_0".repeat(11).slice(1);
 const PROOF = { exponent: 10_007, power: 3, bytes: 4 * 1_251 + 60, hash: HASH };
@@ -14,7 +14,7 @@ function batch(...records: WireRecord[]): Batch {
 
 describe("a proof in a batch", () => {
 	it("is read back unchanged, and does not count as a result", () => {
-		const [read] = readBatches(JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofRecord(PROOF))])))!;
+		const [read] = readBatches(JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofToWire(PROOF))])))!;
 		expect(proofsOf(read!)).toEqual([PROOF]);
 		expect(recordsOf(read!)).toEqual([{ kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 5 }]);
 	});
@@ -32,7 +32,7 @@ describe("a residue from the check of a proof", () => {
 	it("is written without a shift", () => {
 		const record = { kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 0, isByProof: true } as const;
 		expect(toWire(record)).toEqual([10_007, "V", "0123456789ABCDEF"]);
-		expect(recordsIn(toWire(record))).toEqual([record]);
+		expect(resultsIn(toWire(record))).toEqual([record]);
 		expect(isWireRecord([10_007, "V", "0123"])).toBe(false);
 	});
 });
@@ -42,7 +42,7 @@ describe("a piece of a proof file", () => {
 		for (const piece of [
 			{ hash: HASH, at: 0 },
 			{ hash: HASH, at: PROOF_PIECE_BYTES, bytes: "" },
-			{ hash: HASH, at: 0, bytes: "x".repeat(charactersOf(PROOF_PIECE_BYTES)) },
+			{ hash: HASH, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) },
 		])
 			expect(readProofPiece(piece)).toEqual(piece);
 	});
@@ -55,10 +55,10 @@ describe("a piece of a proof file", () => {
 		[{ hash: HASH, at: 1e12 * PROOF_PIECE_BYTES }],
 		[{ hash: HASH, at: 0, bytes: 5 }],
 		[{ hash: HASH, at: 0, bytes: "=" }],
-		[{ hash: HASH, at: 0, bytes: "x".repeat(charactersOf(PROOF_PIECE_BYTES) + 1) }],
+		[{ hash: HASH, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES) + 1) }],
 	])("is rejected if it is malformed: %j", (value) => expect(readProofPiece(value)).toBeUndefined());
 
-	it("has the length that charactersOf returns", () => {
-		for (let bytes = 0; bytes < 10; bytes++) expect(Buffer.alloc(bytes).toString("base64url")).toHaveLength(charactersOf(bytes));
+	it("has the length that base64Length returns", () => {
+		for (let bytes = 0; bytes < 10; bytes++) expect(Buffer.alloc(bytes).toString("base64url")).toHaveLength(base64Length(bytes));
 	});
 });

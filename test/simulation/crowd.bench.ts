@@ -1,7 +1,7 @@
 // Measures whether ten thousand nodes on the DHT form one network, and how fast messages spread in it: npm run simulate:crowd -- [NODES] [SEED]
 // docs/SEARCH.md, section 6, says what the figures mean for the search.
-import { ANNOUNCE_AFTER_MS, ANNOUNCE_FANOUT, COMPARE_EVERY_MS } from "../../src/search/journals/announcer.ts";
-import { LEASE_FANOUT, LEASES_FORWARDED_AFTER_MS } from "../../src/search/shared/lease-gossip.ts";
+import { ANNOUNCE_TIMING, ANNOUNCE_FANOUT, ANTI_ENTROPY_INTERVAL_MS } from "../../src/search/journals/announcer.ts";
+import { LEASE_FANOUT, FORWARD_TIMING } from "../../src/search/shared/lease-gossip.ts";
 import { CATCH_UP_EVERY_MS, PRIME_TTL } from "../../src/protocol/base/limits.ts";
 import { Crowd, reachedFromFirst } from "./crowd.ts";
 import { spread, type Method } from "./rumour.ts";
@@ -19,17 +19,17 @@ const METHODS: Readonly<Record<string, Method>> = {
 	},
 	[`lease, to ${LEASE_FANOUT}`]: {
 		fanout: LEASE_FANOUT,
-		collectedForMs: LEASES_FORWARDED_AFTER_MS,
+		collectedForMs: FORWARD_TIMING.delayMs,
 		hops: Number.POSITIVE_INFINITY,
 		transits: 1,
-		comparedEveryMs: COMPARE_EVERY_MS,
+		comparedEveryMs: ANTI_ENTROPY_INTERVAL_MS,
 	},
 	[`page, announced to ${ANNOUNCE_FANOUT} and requested`]: {
 		fanout: ANNOUNCE_FANOUT,
-		collectedForMs: ANNOUNCE_AFTER_MS,
+		collectedForMs: ANNOUNCE_TIMING.delayMs,
 		hops: Number.POSITIVE_INFINITY,
 		transits: 3,
-		comparedEveryMs: COMPARE_EVERY_MS,
+		comparedEveryMs: ANTI_ENTROPY_INTERVAL_MS,
 	},
 };
 

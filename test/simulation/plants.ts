@@ -115,16 +115,16 @@ const PLANTS = {
 		plant: () =>
 			replace(
 				ProofFetcher.prototype,
-				"keep",
+				"finish",
 				() =>
 					function (this: ProofFetcher, exponent) {
-						this.end(exponent);
+						this.abort(exponent);
 					},
 			),
 	},
 	/** A key that delivers no results may hold as many blocks as any other. */
 	"leases-without-work": {
-		attack: "a key leases every cell without working, with tests of 15 s",
+		attack: "a key leases every block without working, with tests of 15 s",
 		plant: () => replace(Leases.prototype, "reserves", () => () => true),
 	},
 	/** Leases are ignored when a prime is credited ... */

@@ -4,7 +4,7 @@ import { hashOf } from "./crypto-twin.ts";
 import { prpResidueOf } from "./residues.ts";
 import type { Input } from "../../src/node/events.ts";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
-import { charactersOf, type Proof } from "../../src/search/payloads.ts";
+import { base64Length, type Proof } from "../../src/search/payloads.ts";
 import type { ProofVerdict } from "../../src/search/shared/events.ts";
 
 const POWER = 5;
@@ -31,7 +31,7 @@ export class ProofTwin {
 	/** Makes a proof of this residue, which may be false. */
 	make(exponent: number, res64: string): Proof {
 		const bytes = (POWER + 1) * Math.ceil(exponent / 8) + HEADER_BYTES;
-		const file = `M${exponent}_${res64}_`.padEnd(charactersOf(bytes), "x");
+		const file = `M${exponent}_${res64}_`.padEnd(base64Length(bytes), "x");
 		const hash = hashOf(file);
 		this.files.set(hash, file);
 		return { power: POWER, bytes, hash };
@@ -39,7 +39,7 @@ export class ProofTwin {
 
 	read(id: number, hash: string, at: number): void {
 		const { clock, answer } = this.#dependencies;
-		const bytes = (this.files.get(hash) ?? "").slice(charactersOf(at), charactersOf(at + PROOF_PIECE_BYTES));
+		const bytes = (this.files.get(hash) ?? "").slice(base64Length(at), base64Length(at + PROOF_PIECE_BYTES));
 		clock.in(READ_MS, () => answer({ type: "piece-read", id, bytes }));
 	}
 

@@ -45,7 +45,7 @@ describe("nodes that search together", () => {
 		}
 	});
 
-	it("share what is left at the end of a range, end when the last test has, and rarely test the same without need", () => {
+	it("share what is left at the end of a range, exit soon after the last test, and rarely repeat a test needlessly", () => {
 		for (const seed of seeds) {
 			const lastTest = (nodes: number): readonly [last: number, tests: number] => {
 				let last = 0;

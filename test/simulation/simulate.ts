@@ -81,8 +81,8 @@ line("tested again, and why", [...tally.again].map(([reason, tests]) => `${tests
 line("useful work", `${(100 * tally.useful).toFixed(1)} %`);
 line("an exponent below a settled one: open, left", `${tally.oldestGap().toFixed(2)}, ${tally.longestLeft.toFixed(2)} leases at most`);
 for (const { kind, bytes } of tally.bytes(nodes)) line(`bytes for each exponent and node: ${kind}`, bytes.toFixed(1));
-line("bytes of a page", tally.bytesABatch.toFixed(0));
-line("bytes for pages, over the pages themselves", tally.overhead.toFixed(2));
+line("bytes of a batch", tally.bytesPerBatch.toFixed(0));
+line("bytes for batches, over the batches themselves", tally.overhead.toFixed(2));
 line(
 	"wall time, of it computing",
 	`${((performance.now() - started) / 1_000).toFixed(1)} s, ${(process.cpuUsage().user / 1e6).toFixed(1)} s`,

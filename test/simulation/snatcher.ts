@@ -7,10 +7,10 @@ import type { LinkOpened } from "../../src/protocol/events.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";
 import { leaseText, type SignedLease } from "../../src/search/payloads.ts";
 import { MIN_LEASE_SECONDS } from "../../src/search/limits.ts";
-import { keyHash, weight } from "../../src/search/blocks.ts";
+import { fnv1a, weight } from "../../src/search/blocks.ts";
 
 const KEYS = Array.from({ length: 1_000 }, (_, index) => keyOf(`snatcher ${index}`));
-const HASHES = KEYS.map(keyHash);
+const HASHES = KEYS.map(fnv1a);
 /** Nodes ignore further blocks of a key that has delivered nothing. */
 const BLOCKS_EACH = 16;
 

@@ -75,7 +75,7 @@ export class Tally {
 	}
 
 	/** The average size of a batch. */
-	get bytesABatch(): number {
+	get bytesPerBatch(): number {
 		return this.#batchBytes / this.#batches;
 	}
 

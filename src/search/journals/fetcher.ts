@@ -1,235 +1,226 @@
-// Fetches the batches (signed batches of results) that partners have and this node lacks. It asks one partner at a time for the next batches of a journal, which
-// consists of all batches of one key. A batch is added only if its signature is valid and it continues the journal.
-import { MAX_JOURNALS, MAX_BATCHES_PER_WANT, EVICTION_FRACTION, WANT_TIMEOUT_MS } from "../limits.ts";
-import type { Batch } from "../batch.ts";
+// Downloads the batches that this node is missing. A journal is the signed log of one key's results, and consists of numbered batches. When a partner (a
+// peer in the shared search) announces that it has more of a journal, the key is queued. In each round of requests, queued journals are requested with
+// WANT, each from a single partner. A batch that arrives in a RESULT is appended if its signature is valid and it contains the hash of the previous batch.
+import type { Batch, HashedBatch } from "../batch.ts";
+import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
-import { event, type Journal, type VerifiedBatch, type Partner } from "../shared/events.ts";
+import { event, type Journal, type Partner, type VerifiedBatch } from "../shared/events.ts";
+import { Throttle } from "../throttle.ts";
 import type { Journals } from "./journals.ts";
-import type { PartnerView } from "./partners.ts";
+import type { PartnerState } from "./partners.ts";
 
-/** The most batches that are requested and have not arrived yet, on one link. The longest batches then fill three quarters of a link's send queue. */
-const BATCHES_PER_LINK = 24;
-/** The same for all links together. */
-const BATCHES_AWAITED = 256;
-/** The same for one link and batches of untrusted keys, so that batches of trusted keys never wait behind a flood. */
-const UNTRUSTED_BATCHES_PER_LINK = 16;
-/** The time from the first announcement of a missing batch to its request, however many announcements follow. */
-const ASK_AFTER_MS = 50;
-/** The least time between two rounds of requests, so that one request names many batches. */
-const ASK_EVERY_MS = 500;
-/** The most journals considered in one round of requests. For many of them all partners may be busy. */
-const JOURNALS_PER_ROUND = 256;
+/** Batches that are requested but have not arrived are "in flight". This many of the largest size fill three quarters of a link's send queue. */
+const MAX_IN_FLIGHT_PER_LINK = 24;
+/** Batches of untrusted keys are requested only while the link has fewer in flight, so that trusted journals never wait behind a flood. */
+const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
+const MAX_IN_FLIGHT = 256;
+/** Waiting after an announcement lets one WANT request many batches. */
+const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };
+/** Bounds the work of a round in which most partners are busy. */
+const MAX_JOURNALS_PER_ROUND = 256;
 
-/** A request for some batches of one journal. */
+/** A request for consecutive batches of one journal. */
 interface Request {
 	readonly key: string;
 	readonly link: number;
-	/** The number of the next batch to come, and of the last one that was requested. */
-	next: number;
-	readonly last: number;
-	/** When the request was made, or last brought a batch. */
-	at: number;
-	/** Whether a partner has announced further batches in the meantime. */
+	/** The number of the batch that is expected next. */
+	nextSeq: number;
+	readonly lastSeq: number;
+	/** When the request was sent, or its latest batch arrived. */
+	activeAt: number;
+	/** Whether the journal was queued again while the request was open. */
 	isMoreAnnounced: boolean;
-	/** Batches whose signatures were checked and that are not in the journal yet, by number. Checks may end in another order than they began. */
-	readonly checked: Map<number, { readonly batch: Batch; readonly answer: VerifiedBatch }>;
+	/** Batches that wait to be appended, by number. Their signature checks may finish out of order. */
+	readonly checked: Map<number, { readonly batch: Batch; readonly verified: VerifiedBatch }>;
 }
+
+type Appended = HashedBatch & { readonly journal: Journal };
 
 export class Fetcher {
 	readonly #journals: Journals;
-	/** By the key of the journal. */
+	/** The open requests, by key. */
 	readonly #requests = new Map<string, Request>();
-	/** Keys whose journals may have new batches that are not requested yet. */
-	readonly #behind = new Set<string>();
-	/** Links that did not answer a request in time, and have not sent a batch since. */
-	readonly #silent = new Set<number>();
+	/** The keys whose journals may have batches that are not requested yet. */
+	readonly #queue = new Set<string>();
+	/** Links on which a request timed out and no batch has arrived since. Other links are preferred. */
+	readonly #unresponsive = new Set<number>();
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
-	/** When to make the next round of requests, and when the last one was made. */
-	#askAt = Number.POSITIVE_INFINITY;
-	#askedAt = Number.NEGATIVE_INFINITY;
-	/** While nothing can be stored, no more batches are requested. */
+	readonly rounds = new Throttle(ROUND_TIMING);
+	/** While the database fails, no batches are requested. */
 	isStorageWorking = true;
 
 	constructor(journals: Journals) {
 		this.#journals = journals;
 	}
 
-	/** Whether a partner has batches that are not here yet. */
+	/** Whether a partner has batches that this node still has to fetch. */
 	get isBehind(): boolean {
 		const { partners, table } = this.#journals;
-		return [...this.#behind, ...this.#requests.keys()].some((key) => partners.having(key, (table.find(key)?.seq ?? 0) + 1).length > 0);
+		return [...this.#queue, ...this.#requests.keys()].some((key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0);
 	}
 
-	nextAt(): number {
-		return Math.min(this.#timeoutAt, this.#askAt);
+	get timerAt(): number {
+		return Math.min(this.#timeoutAt, this.rounds.dueAt);
 	}
 
-	wake(now: number): void {
-		if (now < this.nextAt()) return;
+	onTimer(now: number): void {
 		this.#timeoutAt = Number.POSITIVE_INFINITY;
-		for (const request of this.#requests.values())
-			if (now >= request.at + WANT_TIMEOUT_MS) {
-				this.#silent.add(request.link);
-				this.#giveUp(request);
-			} else this.#timeoutAt = Math.min(this.#timeoutAt, request.at + WANT_TIMEOUT_MS);
-		this.#ask(now);
+		for (const request of this.#requests.values()) {
+			if (now >= request.activeAt + WANT_TIMEOUT_MS) {
+				this.#unresponsive.add(request.link);
+				this.#fail(request);
+			} else this.#timeoutAt = Math.min(this.#timeoutAt, request.activeAt + WANT_TIMEOUT_MS);
+		}
+		this.#sendRequests(now);
 	}
 
-	unlinked(now: number, link: number): void {
-		for (const request of this.#requests.values()) if (request.link === link) this.#end(request, true);
-		this.#silent.delete(link);
-		this.#ask(now);
+	onUnlinked(now: number, link: number): void {
+		for (const request of this.#requests.values()) if (request.link === link) this.#requeue(request);
+		this.#unresponsive.delete(link);
+		this.#sendRequests(now);
 	}
 
-	// Requests
+	// Sending requests
 
-	/** A partner has more batches of this journal. link: the partner's, if it has just said so. */
-	lacks(key: string, link?: number): void {
+	/** Queues a journal of which a partner has more batches. Pass the partner's link if it has just announced them. */
+	enqueue(key: string, link?: number): void {
 		const request = this.#requests.get(key);
 		if (request !== undefined) {
 			request.isMoreAnnounced = true;
-			if (link !== undefined && this.#silent.has(request.link) && !this.#silent.has(link)) this.#end(request, true);
+			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link)) this.#requeue(request);
 			return;
 		}
-		this.#behind.add(key);
-		if (this.#behind.size <= MAX_JOURNALS) return;
-		// Drops the oldest keys until they are announced again. Many at once, because a Set takes long to find its first entry after many deletions.
-		for (const oldest of [...this.#behind].slice(0, EVICTION_FRACTION * MAX_JOURNALS)) this.#behind.delete(oldest);
+		this.#queue.add(key);
+		if (this.#queue.size <= MAX_JOURNALS) return;
+		// Drop the oldest keys until they are announced again. Drop many at once, because a Set is slow to find its first entry after many deletions.
+		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * MAX_JOURNALS)) this.#queue.delete(oldest);
 	}
 
 	forget(key: string): void {
 		this.#requests.delete(key);
-		this.#behind.delete(key);
+		this.#queue.delete(key);
 	}
 
-	/** Requests missing batches soon, together with those that other partners announce until then. */
-	askSoon(now: number): void {
-		this.#askAt = Math.min(this.#askAt, Math.max(now + ASK_AFTER_MS, this.#askedAt + ASK_EVERY_MS));
-	}
-
-	/** Requests missing batches, within limits for each link and for all links. A journal whose partners are all busy moves to the end of the queue. */
-	#ask(now: number): void {
+	/** One round of requests. A journal whose partners are all busy moves to the end of the queue. */
+	#sendRequests(now: number): void {
 		const { table, partners, dependencies } = this.#journals;
-		this.#askAt = Number.POSITIVE_INFINITY;
-		this.#askedAt = now;
-		const wants = new Map<PartnerView, Want[]>();
-		/** How many requested batches have not come yet on each link, and how many more may be requested on all links. */
-		const awaited = new Map<number, number>();
-		let room = BATCHES_AWAITED;
-		const expect = (link: number, batches: number): void => {
-			awaited.set(link, (awaited.get(link) ?? 0) + batches);
-			room -= batches;
+		this.rounds.onRun(now);
+		const inFlight = new Map<number, number>();
+		const inFlightOn = (link: number): number => inFlight.get(link) ?? 0;
+		let totalInFlight = 0;
+		const countInFlight = ({ link, nextSeq, lastSeq }: Request): void => {
+			inFlight.set(link, inFlightOn(link) + lastSeq + 1 - nextSeq);
+			totalInFlight += lastSeq + 1 - nextSeq;
 		};
-		for (const { link, next, last } of this.#requests.values()) expect(link, last + 1 - next);
-		for (const key of [...this.#behind].slice(0, JOURNALS_PER_ROUND)) {
-			if (room <= 0 || !this.isStorageWorking) break;
-			this.#behind.delete(key);
+		for (const request of this.#requests.values()) countInFlight(request);
+
+		const wants = new Map<PartnerState, Want[]>();
+		for (const key of [...this.#queue].slice(0, MAX_JOURNALS_PER_ROUND)) {
+			if (totalInFlight >= MAX_IN_FLIGHT || !this.isStorageWorking) break;
+			this.#queue.delete(key);
 			const journal = table.find(key);
-			const next = (journal?.seq ?? 0) + 1;
-			const having = partners.having(key, next);
-			if (having.length === 0 || !table.hasRoom(now, key)) continue;
-			const most = journal?.trust === "trusted" ? BATCHES_PER_LINK : UNTRUSTED_BATCHES_PER_LINK;
-			const free = having.filter(({ link }) => (awaited.get(link) ?? 0) < most);
-			const responsive = free.filter(({ link }) => !this.#silent.has(link));
-			const candidates = responsive.length > 0 ? responsive : free;
-			const partner = candidates[Math.floor(dependencies.random() * candidates.length)];
+			const nextSeq = (journal?.seq ?? 0) + 1;
+			const sources = partners.withBatch(key, nextSeq);
+			if (sources.length === 0 || !table.hasRoom(now, key)) continue;
+			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : MAX_IN_FLIGHT_FOR_UNTRUSTED;
+			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
 			if (partner === undefined) {
-				this.#behind.add(key);
+				this.#queue.add(key);
 				continue;
 			}
-			const { link, has } = partner;
-			const batches = Math.min(has.of(key) + 1 - next, MAX_BATCHES_PER_WANT, most - (awaited.get(link) ?? 0));
-			this.#requests.set(key, { key, link, next, last: next + batches - 1, at: now, isMoreAnnounced: false, checked: new Map() });
-			expect(link, batches);
+			const { link, heads } = partner;
+			const count = Math.min(heads.get(key) + 1 - nextSeq, MAX_BATCHES_PER_WANT, maxInFlight - inFlightOn(link));
+			const request = { key, link, nextSeq, lastSeq: nextSeq + count - 1, activeAt: now, isMoreAnnounced: false, checked: new Map() };
+			this.#requests.set(key, request);
+			countInFlight(request);
 			this.#timeoutAt = Math.min(this.#timeoutAt, now + WANT_TIMEOUT_MS);
-			wants.set(partner, [...(wants.get(partner) ?? []), [key, next, batches]]);
+			wants.set(partner, [...(wants.get(partner) ?? []), [key, nextSeq, count]]);
 		}
-		// The requests to one partner fit into one message, since each is for at least one batch and BATCHES_PER_LINK is small.
+		// A partner gets at most MAX_IN_FLIGHT_PER_LINK requests, which fit into one message.
 		for (const [to, data] of wants) dependencies.emit({ type: "send", to: [to], payload: { msg_type: "WANT", data } });
 	}
 
-	/** The partner did not deliver batches that it had announced, so others are asked. */
-	#giveUp(request: Request): void {
-		this.#journals.partners.get(request.link)?.has.set(request.key, 0);
-		this.#end(request, true);
+	/** Chooses at random, among the responsive partners if there are any. */
+	#chooseSource(sources: readonly PartnerState[]): PartnerState | undefined {
+		const responsive = sources.filter(({ link }) => !this.#unresponsive.has(link));
+		const candidates = responsive.length > 0 ? responsive : sources;
+		return candidates[Math.floor(this.#journals.dependencies.random() * candidates.length)];
 	}
 
-	/** Ends a request. If the journal may have more batches, they are requested later. */
-	#end({ key, link, last, isMoreAnnounced }: Request, isBehind = isMoreAnnounced): void {
+	/** The partner did not deliver what it had announced. Forgets its announcement, so that another partner is asked. */
+	#fail(request: Request): void {
+		this.#journals.partners.get(request.link)?.heads.set(request.key, 0);
+		this.#requeue(request);
+	}
+
+	#requeue({ key }: Request): void {
 		this.#requests.delete(key);
-		if (isBehind || (this.#journals.partners.get(link)?.has.of(key) ?? 0) > last) this.lacks(key);
+		this.enqueue(key);
 	}
 
-	// Batches
+	// Receiving batches
 
-	/** Has the signatures of the requested batches checked. Ignores batches that were not requested. */
-	received(now: number, from: Partner, batches: readonly Batch[]): void {
-		const expected = this.#journals.forkDetector.received(from, batches).flatMap((batch) => {
+	/** Verifies and appends the batches that were requested on this link. Ignores all others. */
+	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
+		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
+		for (const batch of this.#journals.forkDetector.onResult(from, batches)) {
 			const request = this.#requests.get(batch.key);
-			if (request?.link !== from.link || batch.seq !== request.next) return [];
-			request.next++;
-			request.at = now;
-			return [{ batch, request }];
-		});
+			if (request?.link !== from.link || batch.seq !== request.nextSeq) continue;
+			request.nextSeq++;
+			request.activeAt = now;
+			expected.push({ batch, request });
+		}
 		if (expected.length === 0) return;
-		this.#silent.delete(from.link);
-		this.#journals.verify(
-			expected.map(({ batch }) => batch),
-			(later, answers) => {
-				for (const [place, { batch, request }] of expected.entries()) request.checked.set(batch.seq, { batch, answer: answers[place]! });
-				this.#add(later, from, new Set(expected.map(({ request }) => request)));
-			},
-		);
+		this.#unresponsive.delete(from.link);
+		const toVerify = expected.map(({ batch }) => batch);
+		this.#journals.verify(toVerify, (later, answers) => {
+			for (const [index, { batch, request }] of expected.entries()) request.checked.set(batch.seq, { batch, verified: answers[index]! });
+			this.#onVerified(later, from, new Set(expected.map(({ request }) => request)));
+		});
 	}
 
-	/** Adds the checked batches of these requests to their journals. */
-	#add(now: number, { link }: Partner, requests: ReadonlySet<Request>): void {
+	#onVerified(now: number, { link }: Partner, requests: ReadonlySet<Request>): void {
 		const { announcer, dependencies } = this.#journals;
-		const added = [...requests].flatMap((request) => (this.#requests.get(request.key) === request ? this.#addOf(now, request) : []));
-		this.#ask(now);
-		for (const { journal } of added) announcer.changed(now, journal);
-		for (const { journal, batch } of added) dependencies.emit({ type: "batch", journal, batch, link });
-		const batches = added.map(({ batch, hash }) => ({ batch, hash }));
+		// A request may have been abandoned while its signatures were checked.
+		const stillOpen = [...requests].filter((request) => this.#requests.get(request.key) === request);
+		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
+		this.#sendRequests(now);
+		for (const { journal } of appended) announcer.onJournalChanged(now, journal);
+		for (const { journal, batch } of appended) dependencies.emit({ type: "batch", journal, batch, link });
+		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
 		if (batches.length > 0) dependencies.emit({ type: "store", change: { batches }, isDurable: false });
 	}
 
-	/** Adds the next batches of one journal. A new key gets a journal only with its first valid batch, not when it is mentioned. */
-	#addOf(now: number, request: Request): { readonly journal: Journal; readonly batch: Batch; readonly hash: string }[] {
-		const { key, checked, last } = request;
-		const { table } = this.#journals;
-		const added = [];
-		for (;;) {
-			const seq = table.find(key)?.seq ?? 0;
-			const next = checked.get(seq + 1);
-			if (next === undefined) {
-				if (seq >= last) this.#end(request);
-				return added;
-			}
-			checked.delete(seq + 1);
-			const { batch, answer } = next;
-			const journal = answer === null ? undefined : table.admit(now, key);
-			if (answer === null || journal === undefined || batch.prev !== journal.hash) {
-				this.#reject(request, batch, answer !== null);
-				return added;
-			}
-			if (!table.hasRoom(now, key)) {
-				this.forget(key);
-				return added;
-			}
-			table.advance(now, journal, batch.seq, answer.hash, answer.bytes);
-			added.push({ journal, batch, hash: answer.hash });
+	/** Appends the checked batches of the request in order, and yields each. Closes the request after its last batch, or at one that cannot be appended. */
+	*#appendChecked(now: number, request: Request): Generator<Appended, void> {
+		const { key, link, checked, lastSeq } = request;
+		const { partners, table } = this.#journals;
+		let seq = (table.find(key)?.seq ?? 0) + 1;
+		for (; checked.has(seq); seq++) {
+			const { batch, verified } = checked.get(seq)!;
+			checked.delete(seq);
+			if (verified === null) return this.#reject(request, seq, false);
+			const journal = table.admit(now, key);
+			if (journal === undefined || batch.prev !== journal.hash) return this.#reject(request, seq, true);
+			if (!table.hasRoom(now, key)) return this.forget(key);
+			table.advance(now, journal, seq, verified.hash, verified.bytes);
+			yield { journal, batch, hash: verified.hash };
 		}
+		if (seq <= lastSeq) return;
+		this.#requests.delete(key);
+		if (request.isMoreAnnounced || (partners.get(link)?.heads.get(key) ?? 0) > lastSeq) this.enqueue(key);
 	}
 
-	/** If a valid batch does not continue the journal, its key must have signed another version of the previous batch, which would prove a fork. Asks for it. */
-	#reject(request: Request, { key, seq }: Batch, isSigned: boolean): void {
+	#reject(request: Request, seq: number, isSignatureValid: boolean): void {
 		const { partners, forkDetector, dependencies } = this.#journals;
-		const partner = partners.get(request.link);
-		this.#giveUp(request);
-		// An honest node checks a batch before it forwards it.
-		if (!isSigned) dependencies.emit({ type: "bad-signature", link: request.link });
+		const { key, link } = request;
+		const partner = partners.get(link);
+		this.#fail(request);
+		// An honest node checks a batch before it forwards it, so the partner is to blame.
+		if (!isSignatureValid) dependencies.emit({ type: "bad-signature", link });
 		dependencies.emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
-		if (isSigned && seq > 1 && partner !== undefined) forkDetector.suspect(partner, key, seq - 1);
+		// A signed batch that does not continue the journal suggests a fork: the key may have signed a second version of the previous batch.
+		if (isSignatureValid && seq > 1 && partner !== undefined) forkDetector.investigate(partner, key, seq - 1);
 	}
 }

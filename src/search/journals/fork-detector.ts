@@ -1,13 +1,13 @@
-// Finds keys that wrote two versions of their journal (their signed log of results). The proof of such a fork is two different batches of it that the key signed
-// with the same number. Partners report forks, and this node looks for one itself if a batch does not continue its journal or if a partner names another hash
-// for the last batch. It accepts a fork only if both signatures are valid.
-import { byteLength, type Batch, batchText } from "../batch.ts";
+// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and signed batches. If it signs two different batches with
+// the same number, its journal has forked, and these two batches are the proof. This node investigates when a partner reports a fork, announces another
+// hash for the last batch, or delivers a batch that does not continue the journal. It accepts a fork only after verifying both signatures.
+import { type Batch, batchText, byteLength } from "../batch.ts";
 import type { Fork, Partner } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
-import type { PartnerView } from "./partners.ts";
+import type { PartnerState } from "./partners.ts";
 
-/** The most batches and proofs requested on one link because of a suspected fork. A false report must not make a node read its whole database. */
-const SUSPICIONS_PER_LINK = 64;
+/** Without a limit, false reports could make a node read its whole database. */
+const MAX_REQUESTS_PER_LINK = 64;
 
 export class ForkDetector {
 	readonly #journals: Journals;
@@ -16,68 +16,65 @@ export class ForkDetector {
 		this.#journals = journals;
 	}
 
-	/** Asks the partner for its batch with this number, or for the proof of a fork if that is 0. Only once on each link: a second answer would be the same. */
-	suspect(partner: PartnerView, key: string, seq: number): void {
-		const name = `${key} ${seq}`;
-		const { suspicions } = partner;
-		if (this.#journals.forks.has(key) || suspicions.has(name) || suspicions.size >= SUSPICIONS_PER_LINK) return;
-		suspicions.set(name, true);
+	/** Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. Each request is sent only once on a link. */
+	investigate(partner: PartnerState, key: string, seq: number): void {
+		const request = `${key} ${seq}`;
+		const { forkRequests } = partner;
+		if (this.#journals.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK) return;
+		forkRequests.set(request, true);
 		this.#journals.dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
 	}
 
-	/** Takes the proofs and batches that were requested here out of a RESULT. Returns the other batches. */
-	received(from: Partner, batches: readonly Batch[]): readonly Batch[] {
-		const [one, other] = batches;
-		if (other !== undefined && other.key === one!.key && other.seq === one!.seq) {
-			if (this.#takeAwaited(from, one!.key, 0)) this.#check(one!, other);
+	/** Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which are for the fetcher. */
+	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
+		const [first, second] = batches;
+		if (first !== undefined && first.key === second?.key && first.seq === second.seq) {
+			if (this.#markAnswered(from, first.key, 0)) this.#verifyFork(first, second);
 			return [];
 		}
 		return batches.filter((batch) => {
-			const isAwaited = this.#takeAwaited(from, batch.key, batch.seq);
-			if (isAwaited) this.#compare(batch);
-			return !isAwaited;
+			const wasRequested = this.#markAnswered(from, batch.key, batch.seq);
+			if (wasRequested) this.#compareWithStored(batch);
+			return !wasRequested;
 		});
 	}
 
-	/** Whether this was requested on the link and has not come before. From now on it has. */
-	#takeAwaited({ link }: Partner, key: string, seq: number): boolean {
-		const suspicions = this.#journals.partners.get(link)?.suspicions;
-		const name = `${key} ${seq}`;
-		const isAwaited = suspicions?.get(name) === true;
-		if (isAwaited) suspicions.set(name, false);
-		return isAwaited;
+	/** Returns false if no such request is pending on the link. */
+	#markAnswered({ link }: Partner, key: string, seq: number): boolean {
+		const forkRequests = this.#journals.partners.get(link)?.forkRequests;
+		const request = `${key} ${seq}`;
+		const isPending = forkRequests?.get(request) === true;
+		if (isPending) forkRequests.set(request, false);
+		return isPending;
 	}
 
-	/** Compares the batch with this node's own copy of the batch with that number. */
-	#compare(batch: Batch): void {
-		this.#journals.dependencies.ask({
-			type: "read-batches",
-			wants: [[batch.key, batch.seq, 1]],
-			onAnswer: (_now, { batches: [own] }) => own && this.#check(own, batch),
+	#compareWithStored(batch: Batch): void {
+		this.#journals.dependencies.ask({ type: "read-batches", wants: [[batch.key, batch.seq, 1]] }, (_now, { batches: [stored] }) => {
+			if (stored !== undefined) this.#verifyFork(stored, batch);
 		});
 	}
 
-	/** Checks both signatures, even that of this node's own copy, because a disk can fail. */
-	#check(one: Batch, other: Batch): void {
-		if (one.key !== other.key || one.seq !== other.seq || this.#journals.forks.has(one.key) || batchText(one) === batchText(other)) return;
-		this.#journals.verify([one, other], (now, answers) => {
-			if (!answers.includes(null) && !this.#journals.forks.has(one.key)) this.#proved(now, { key: one.key, batches: [one, other] });
+	/** Verifies both signatures, even that of a batch from the database, because a disk can corrupt it. */
+	#verifyFork(a: Batch, b: Batch): void {
+		if (a.key !== b.key || a.seq !== b.seq || this.#journals.forks.has(a.key) || batchText(a) === batchText(b)) return;
+		this.#journals.verify([a, b], (now, answers) => {
+			if (!answers.includes(null) && !this.#journals.forks.has(a.key)) this.#addFork(now, { key: a.key, batches: [a, b] });
 		});
 	}
 
-	#proved(now: number, fork: Fork): void {
-		const { fetcher, table, announcer, dependencies } = this.#journals;
+	#addFork(now: number, fork: Fork): void {
+		const { fetcher, forks, table, announcer, dependencies } = this.#journals;
 		fetcher.forget(fork.key);
 		const journal = table.admit(now, fork.key);
 		if (journal === undefined) return;
-		this.#journals.forks.set(fork.key, fork);
+		forks.set(fork.key, fork);
 		dependencies.emit({ type: "store", change: { forks: [fork] }, isDurable: false });
-		table.grew(now, journal, sizeOf(fork));
-		announcer.changed(now, journal);
+		table.addBytes(now, journal, forkBytes(fork));
+		announcer.onJournalChanged(now, journal);
 		dependencies.emit({ type: "forked", journal });
 	}
 }
 
-export function sizeOf({ batches }: Fork): number {
+export function forkBytes({ batches }: Fork): number {
 	return batches.reduce((sum, batch) => sum + byteLength(batchText(batch)), 0);
 }

@@ -1,88 +1,86 @@
-// The peers that take part in the shared search, and how many batches each of them says that it has of every journal.
+// The partners of this node, which are the peers that take part in the shared search, and how much each of them has of every journal. A journal is the
+// signed log of one key's results, and consists of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
-/** Keys remembered for each partner whose journals are not here. The partner names the others again, a few of them each time. */
-const UNKNOWN_KEYS = 2_048;
+/** For each partner, only this many heads of journals that this node does not have are remembered. The partner repeats the others over time. */
+const MAX_UNKNOWN_KEYS = 2_048;
 
-export interface PartnerView extends Partner {
-	takesPart: boolean;
-	/** The latest sum over all journals that the partner sent. */
-	sum: number | undefined;
-	/** The latest sum over this node's journals that the partner was sent. */
-	sumSent: number | undefined;
-	/** The last batch that the partner has of each journal. */
-	readonly has: LastBatches;
-	/** The last batch of each journal that this node has announced to the partner. */
-	readonly announced: LastBatches;
-	/** What the partner was asked for because of suspected forks, and whether the answer is still to come (fork-detector.ts). */
-	readonly suspicions: Map<string, boolean>;
+export interface PartnerState extends Partner {
+	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
+	isActive: boolean;
+	/** The latest checksum of all trusted journals that the partner sent, and the latest that it was sent. */
+	checksum?: number | undefined;
+	sentChecksum?: number;
+	/** What the partner has of each journal. */
+	readonly heads: Heads;
+	/** What this node has announced to the partner. */
+	readonly announcedHeads: Heads;
+	/** The requests that fork-detector.ts has sent to the partner, each with whether its answer is still pending. */
+	readonly forkRequests: Map<string, boolean>;
 }
 
 export class Partners {
 	readonly #table: Pick<JournalTable, "find">;
-	readonly #byLink = new Map<number, PartnerView>();
-	/** The result of active(), until the partners change. */
-	#active: readonly PartnerView[] | null = null;
+	readonly #byLink = new Map<number, PartnerState>();
+	/** The cached result of active(). */
+	#active: readonly PartnerState[] | null = null;
 
 	constructor(table: Pick<JournalTable, "find">) {
 		this.#table = table;
 	}
 
-	linked({ link, peer }: Partner): PartnerView {
-		const [has, announced] = [new LastBatches(this.#table), new LastBatches(this.#table)];
-		const view = { link, peer, takesPart: false, sum: undefined, sumSent: undefined, has, announced, suspicions: new Map() };
-		this.#byLink.set(link, view);
-		return view;
+	add({ link, peer }: Partner): PartnerState {
+		const table = this.#table;
+		const partner = { link, peer, isActive: false, heads: new Heads(table), announcedHeads: new Heads(table), forkRequests: new Map() };
+		this.#byLink.set(link, partner);
+		return partner;
 	}
 
-	unlinked(link: number): void {
+	remove(link: number): void {
 		this.#byLink.delete(link);
 		this.#active = null;
 	}
 
-	get(link: number): PartnerView | undefined {
+	get(link: number): PartnerState | undefined {
 		return this.#byLink.get(link);
 	}
 
-	/** Takes in a HAVE. It may name fewer batches than before, because the partner may have lost its database. */
-	received(view: PartnerView, { heads, sum }: Have): void {
-		if (!view.takesPart) this.#active = null;
-		view.takesPart = true;
-		view.sum = sum ?? view.sum;
-		for (const [key, seq] of heads) view.has.set(key, seq);
+	/** A head may be lower than before, because the partner may have lost its database. */
+	onHave(partner: PartnerState, { heads, sum }: Have): void {
+		if (!partner.isActive) this.#active = null;
+		partner.isActive = true;
+		partner.checksum = sum ?? partner.checksum;
+		for (const [key, seq] of heads) partner.heads.set(key, seq);
 	}
 
-	/** The partner has the journal at least up to this batch. */
-	hasUpTo({ has }: PartnerView, key: string, seq: number): void {
-		has.set(key, Math.max(seq, has.of(key)));
-	}
-
-	/** The partners that take part. If two links lead to one peer, only the later link is listed. */
-	active(): readonly PartnerView[] {
+	/** The active partners. If two links lead to the same peer, only the newer one is listed. */
+	active(): readonly PartnerState[] {
 		if (this.#active !== null) return this.#active;
-		const byPeer = new Map<number, PartnerView>();
-		for (const view of this.#byLink.values()) if (view.takesPart) byPeer.set(view.peer, view);
+		const byPeer = new Map<number, PartnerState>();
+		for (const partner of this.#byLink.values()) if (partner.isActive) byPeer.set(partner.peer, partner);
 		this.#active = [...byPeer.values()];
 		return this.#active;
 	}
 
-	some(count: number, random: () => number): PartnerView[] {
-		const views = [...this.active()];
-		return Array.from({ length: Math.min(count, views.length) }, () => views.splice(Math.floor(random() * views.length), 1)[0]!);
+	/** Up to `count` different active partners, in random order. */
+	pickRandom(count: number, random: () => number): PartnerState[] {
+		const pool = [...this.active()];
+		return Array.from({ length: Math.min(count, pool.length) }, () => pool.splice(Math.floor(random() * pool.length), 1)[0]!);
 	}
 
-	having(key: string, seq: number): PartnerView[] {
-		return this.active().filter(({ has }) => has.of(key) >= seq);
+	/** The active partners that have this batch of the key's journal. */
+	withBatch(key: string, seq: number): PartnerState[] {
+		return this.active().filter(({ heads }) => heads.get(key) >= seq);
 	}
 }
 
 /**
- * The number of the last batch of each journal, 0 if there is none. There may be thousands of journals and dozens of partners, so this holds the journals
- * that are here by reference, and repeats the text of a key only for the others.
+ * Maps each key to the number of the last batch of its journal, 0 by default. There may be thousands of journals and dozens of partners. To save memory,
+ * entries are indexed by the Journal object where this node has one, and by the key's text only otherwise.
  */
-class LastBatches {
+class Heads {
 	readonly #table: Pick<JournalTable, "find">;
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
@@ -91,7 +89,7 @@ class LastBatches {
 		this.#table = table;
 	}
 
-	of(key: string): number {
+	get(key: string): number {
 		const journal = this.#table.find(key);
 		return (journal && this.#byJournal.get(journal)) ?? this.#byUnknownKey.get(key) ?? 0;
 	}
@@ -101,6 +99,11 @@ class LastBatches {
 		if (journal !== undefined) {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
-		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < UNKNOWN_KEYS) this.#byUnknownKey.set(key, seq);
+		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS) this.#byUnknownKey.set(key, seq);
+	}
+
+	/** Like set(), but never lowers the number. */
+	raise(key: string, seq: number): void {
+		this.set(key, Math.max(seq, this.get(key)));
 	}
 }

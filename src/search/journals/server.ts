@@ -1,16 +1,16 @@
-// Answers the requests of partners for batches (signed batches of results), proofs of forks and pieces of proof files. It serves them round-robin: each gets one
-// message, and the next one only after its link has sent the last. A rate limit for all of them together keeps a partner with endless requests from slowing
-// down this node's own work.
+// Answers the requests of partners (peers in the shared search): for batches of signed results, for the two batches that prove a fork of a journal, and for
+// pieces of the proof files of PRP tests. Partners are served round-robin, one message at a time, and a link gets its next message only after it has sent
+// the previous one. A rate limit for all partners together keeps endless requests from slowing down this node's own work.
 import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
 import type { BatchesRead, Partner } from "../shared/events.ts";
-import { sizeOf } from "./fork-detector.ts";
+import { forkBytes } from "./fork-detector.ts";
 import type { Journals } from "./journals.ts";
 
-/** The sustained rate at which a node sends batches and proofs to all partners together. It takes an eighth of one processor core. */
-const SENT_BYTES_PER_MS = 2_000;
-/** A node may send at once what that rate would allow in this time. This is enough for a new node that lacks a million records. */
-const SENT_BURST_MS = 32_000;
+/** The sustained rate for all partners together. Sending at this rate takes an eighth of one processor core. */
+const BYTES_PER_MS = 2_000;
+/** A burst may be as large as what that rate allows in this time: enough for a new node that is missing a million records. */
+const BURST_MS = 32_000;
 
 interface Requests {
 	readonly to: Partner;
@@ -20,55 +20,56 @@ interface Requests {
 
 export class Server {
 	readonly #journals: Journals;
-	/** The requests of each link. The first link is served next. */
+	/** The requests of each link, in the order in which the links are served. */
 	readonly #queue = new Map<number, Requests>();
-	/** Links on which the last message is not sent completely yet. */
-	readonly #undrained = new Set<number>();
-	/** Whether a read is under way. There is only one at a time. */
+	/** Links that are still sending their last answer. */
+	readonly #busyLinks = new Set<number>();
+	/** Only one read from the disk runs at a time. */
 	#isReading = false;
-	/** The rate limit is a leaky bucket: at the sustained rate, sending everything so far would have taken until this time. */
-	#paidUntil = Number.NEGATIVE_INFINITY;
-	/** When the rate limit allows the next answer; infinity if nobody waits for that. */
-	serveAt = Number.POSITIVE_INFINITY;
+	/** The rate limit is a leaky bucket, which will be empty at this time. */
+	#bucketEmptyAt = Number.NEGATIVE_INFINITY;
+	/** When the rate limit allows the next answer; infinity if no request is waiting for it. */
+	timerAt = Number.POSITIVE_INFINITY;
 
 	constructor(journals: Journals) {
 		this.#journals = journals;
 	}
 
-	/** Queues requests for batches and for proofs of forks. If one link has too many, they are dropped: the partner will ask again, or ask another node. */
-	wanted(now: number, to: Partner, wants: readonly Want[]): void {
+	/** Queues the requests that this node can answer. If the link has too many, the new ones are dropped: the partner will ask again, or ask another node. */
+	onWant(now: number, from: Partner, newWants: readonly Want[]): void {
 		const { table, forks } = this.#journals;
-		const requests = this.#requestsOf(to);
-		const available = wants.filter(([key, seq]) => (seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0)));
-		if (requests.wants.length + available.length <= MAX_WANTS_PER_MESSAGE)
-			this.#put({ ...requests, wants: [...requests.wants, ...available] });
+		const requests = this.#requestsOf(from);
+		// Batch number 0 stands for the proof of a fork.
+		const available = newWants.filter(([key, seq]) => (seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0)));
+		const wants = [...requests.wants, ...available];
+		if (wants.length <= MAX_WANTS_PER_MESSAGE) this.#enqueue({ ...requests, wants });
 		this.serve(now);
 	}
 
-	/** Queues a request for a piece of a proof file: one for each file that a partner may fetch at the same time. */
-	pieceWanted(now: number, to: Partner, piece: ProofPiece): void {
-		const requests = this.#requestsOf(to);
-		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) this.#put({ ...requests, pieces: [...requests.pieces, piece] });
+	/** A partner requests one piece at a time of each file that it is fetching. */
+	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
+		const requests = this.#requestsOf(from);
+		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) this.#enqueue({ ...requests, pieces: [...requests.pieces, piece] });
 		this.serve(now);
 	}
 
-	drained(now: number, link: number): void {
-		this.#undrained.delete(link);
+	onDrained(now: number, link: number): void {
+		this.#busyLinks.delete(link);
 		this.serve(now);
 	}
 
-	unlinked(link: number): void {
+	onUnlinked(link: number): void {
 		this.#queue.delete(link);
-		this.#undrained.delete(link);
+		this.#busyLinks.delete(link);
 	}
 
 	/** Answers the partners whose links are ready for a message. */
 	serve(now: number): void {
-		this.serveAt = Number.POSITIVE_INFINITY;
+		this.timerAt = Number.POSITIVE_INFINITY;
 		for (const [link, requests] of this.#queue) {
-			if (this.#isReading || this.#undrained.has(link)) continue;
-			if (now < this.#paidUntil - SENT_BURST_MS) {
-				this.serveAt = this.#paidUntil - SENT_BURST_MS;
+			if (this.#isReading || this.#busyLinks.has(link)) continue;
+			if (now < this.#bucketEmptyAt - BURST_MS) {
+				this.timerAt = this.#bucketEmptyAt - BURST_MS;
 				return;
 			}
 			this.#queue.delete(link);
@@ -80,58 +81,52 @@ export class Server {
 		return this.#queue.get(to.link) ?? { to, wants: [], pieces: [] };
 	}
 
-	#put(requests: Requests): void {
+	#enqueue(requests: Requests): void {
 		if (requests.wants.length + requests.pieces.length > 0) this.#queue.set(requests.to.link, requests);
 	}
 
-	/** Answers with one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. */
-	#answer(now: number, requests: Requests): void {
+	/** Answers with one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. Queues the rest again. */
+	#answer(now: number, { to, wants, pieces }: Requests): void {
 		const { dependencies, forks } = this.#journals;
-		const { to, wants, pieces } = requests;
-		const proof = wants.find(([, from]) => from === 0);
-		if (proof !== undefined) {
-			this.#put({ ...requests, wants: wants.filter((want) => want !== proof) });
-			const fork = forks.get(proof[0]);
-			if (fork !== undefined) this.#send(now, to, { msg_type: "RESULT", data: fork.batches }, sizeOf(fork));
+		const forkWant = wants.find(([, seq]) => seq === 0);
+		if (forkWant !== undefined) {
+			this.#enqueue({ to, wants: wants.filter((want) => want !== forkWant), pieces });
+			const fork = forks.get(forkWant[0]);
+			if (fork !== undefined) this.#send(now, to, { msg_type: "RESULT", data: fork.batches }, forkBytes(fork));
 			return;
 		}
-		const [piece, ...others] = pieces;
 		this.#isReading = true;
 		if (wants.length > 0) {
-			this.#put({ ...requests, wants: [] });
-			dependencies.ask({ type: "read-batches", wants, onAnswer: (later, read) => this.#batchesRead(later, to, read) });
-		} else if (piece !== undefined) {
-			this.#put({ ...requests, pieces: others });
-			dependencies.ask({
-				type: "read-piece",
-				hash: piece.hash,
-				at: piece.at,
-				onAnswer: (later, { bytes }) => this.#pieceRead(later, to, { ...piece, bytes }),
-			});
+			this.#enqueue({ to, wants: [], pieces });
+			dependencies.ask({ type: "read-batches", wants }, (later, read) => this.#onBatchesRead(later, to, read));
+		} else {
+			const { hash, at } = pieces[0]!;
+			this.#enqueue({ to, wants, pieces: pieces.slice(1) });
+			dependencies.ask({ type: "read-piece", hash, at }, (later, { bytes }) => this.#onPieceRead(later, to, { hash, at, bytes }));
 		}
 	}
 
-	#batchesRead(now: number, to: Partner, { batches, bytes, remaining: left }: BatchesRead): void {
+	#onBatchesRead(now: number, to: Partner, { batches, bytes, remaining }: BatchesRead): void {
 		this.#isReading = false;
-		const view = this.#journals.partners.get(to.link);
-		if (view !== undefined) {
+		const partner = this.#journals.partners.get(to.link);
+		if (partner !== undefined) {
 			const requests = this.#requestsOf(to);
-			this.#put({ ...requests, wants: [...left, ...requests.wants] });
+			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
 			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
-			for (const { key, seq } of batches) this.#journals.partners.hasUpTo(view, key, seq);
+			for (const { key, seq } of batches) partner.heads.raise(key, seq);
 		}
 		this.serve(now);
 	}
 
-	#pieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
+	#onPieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
 		this.#isReading = false;
 		if (this.#journals.partners.get(to.link) !== undefined) this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
 		this.serve(now);
 	}
 
 	#send(now: number, to: Partner, payload: JournalsPayload, bytes: number): void {
-		this.#paidUntil = Math.max(this.#paidUntil, now) + bytes / SENT_BYTES_PER_MS;
-		this.#undrained.add(to.link);
+		this.#bucketEmptyAt = Math.max(this.#bucketEmptyAt, now) + bytes / BYTES_PER_MS;
+		this.#busyLinks.add(to.link);
 		this.#journals.dependencies.emit({ type: "send", to: [to], payload });
 		this.#journals.dependencies.emit({ type: "await-drain", link: to.link });
 	}

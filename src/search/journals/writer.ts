@@ -1,25 +1,25 @@
-// Writes this node's own journal, the signed log of its results. It collects results and puts them into a new signed batch every few seconds. Each batch contains
-// the hash of the one before, and is stored before anybody is told of it. While batches may be missing at the end of the journal, none is written, so that no
-// batch number is used twice.
+// Writes this node's journal, the signed append-only log of its results. Records are collected for a few seconds and then signed together as one batch,
+// which contains the hash of the previous batch. A batch is stored durably before it is announced, so that a crash cannot make the node sign two different
+// batches with the same number. Other nodes would take that for a fork and reject the key.
+import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from "../batch.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
-import { byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH, batchText } from "../batch.ts";
 import type { WireRecord } from "../record.ts";
 import { event } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
 
-/** The first batch of a key is written sooner, because other nodes can begin to trust the key only when they have results of it to check. */
-const FIRST_BATCH_MS = 1_000;
-/** The bytes of a batch apart from its records. */
-const FRAME_BYTES = 400;
+/** The first batch is written sooner, because other nodes cannot begin to trust the key until they have results to check. */
+const FIRST_BATCH_DELAY_MS = 1_000;
+/** An upper bound for the size of a batch without its records. */
+const BATCH_OVERHEAD_BYTES = 400;
 
 export class Writer {
 	readonly #journals: Journals;
-	/** Results that are not in a batch yet. */
-	#pending: WireRecord[] = [];
-	/** When the next batch is to be written. */
-	batchAt = Number.POSITIVE_INFINITY;
-	/** How many of the pending results are stored outside of a batch. */
-	#saved = 0;
+	/** The records that are not in a batch yet. */
+	readonly #pending: WireRecord[] = [];
+	/** How many pending records the database holds in its list of unwritten records. */
+	#savedCount = 0;
+	/** When the next batch is due. */
+	timerAt = Number.POSITIVE_INFINITY;
 
 	constructor(journals: Journals) {
 		this.#journals = journals;
@@ -29,63 +29,62 @@ export class Writer {
 		return this.#pending.length;
 	}
 
-	/** Restores the results that were not in a batch yet when the node stopped. */
-	remember(now: number, records: readonly WireRecord[]): void {
+	/** Restores the records that an earlier run saved because it could not write them. */
+	restore(now: number, records: readonly WireRecord[]): void {
 		this.#pending.push(...records);
-		this.#saved = records.length;
-		if (records.length > 0) this.batchAt = now;
+		this.#savedCount = records.length;
+		if (records.length > 0) this.timerAt = now;
 	}
 
-	/** Adds a result. If the next one is expected only after the batch is due, the batch is written at once, because waiting could only lose the result. */
-	add(now: number, record: WireRecord, nextInMs = 0): void {
+	/** If no other result is expected while the record would wait, the batch is due at once: waiting would only risk losing the record. */
+	add(now: number, record: WireRecord, nextResultInMs = 0): void {
 		this.#pending.push(record);
-		const everyMs = this.#journals.table.own.seq === 0 ? FIRST_BATCH_MS : BATCH_INTERVAL_MS;
-		this.batchAt = Math.min(this.batchAt, nextInMs > everyMs ? now : now + everyMs);
+		const delayMs = this.#journals.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
+		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
 
-	/** Nothing is written while the end of the journal may be missing, nor ever again after another node has used this key. */
+	/** Nothing may be written while the journal is being recovered from peers, or after it has forked. */
 	get #isBlocked(): boolean {
 		const { recovery, forks, table } = this.#journals;
-		return recovery.needsRecovery || forks.has(table.own.key);
+		return recovery.isNeeded || forks.has(table.own.key);
 	}
 
-	/** Writes a batch with the pending results, if there are any. */
+	/** Writes one batch, if any records are pending. */
 	write(now: number): void {
 		if (this.#pending.length === 0) return;
-		if (this.#isBlocked) return this.#save();
+		if (this.#isBlocked) return this.#savePending();
 		const { table, announcer, dependencies } = this.#journals;
 		const { own } = table;
-		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(now / 1_000), records: this.#fitting() };
+		const records = this.#pending.splice(0, countFitting(this.#pending));
+		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(now / 1_000), records };
 		const text = batchText(unsigned);
 		const hashed = { batch: { ...unsigned, sig: dependencies.sign(text) }, hash: dependencies.hash(text) };
-		this.#pending = this.#pending.slice(unsigned.records.length);
-		this.batchAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
+		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
-		const unwritten = this.#saved > 0 ? { unwritten: [...this.#pending] } : {};
-		this.#saved = Math.min(this.#saved, this.#pending.length);
+		// If the database has a list of unwritten records, the same transaction removes the written ones from it.
+		const unwritten = this.#savedCount > 0 ? { unwritten: [...this.#pending] } : {};
+		this.#savedCount = Math.min(this.#savedCount, this.#pending.length);
 		dependencies.emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
-		dependencies.emit(event("page-written", { seq: unsigned.seq, records: unsigned.records.length }));
-		announcer.changed(now, own);
+		dependencies.emit(event("page-written", { seq: unsigned.seq, records: records.length }));
+		announcer.onJournalChanged(now, own);
 	}
 
-	/** Stores the pending results outside of a batch. After a restart this node writes them, perhaps under another key. */
-	#save(): void {
-		this.batchAt = Number.POSITIVE_INFINITY;
-		if (this.#saved === this.#pending.length) return;
-		this.#saved = this.#pending.length;
+	/** Stores the pending records unsigned, so that they survive a restart. The node may then write them under a new key. */
+	#savePending(): void {
+		this.timerAt = Number.POSITIVE_INFINITY;
+		if (this.#savedCount === this.#pending.length) return;
+		this.#savedCount = this.#pending.length;
 		this.#journals.dependencies.emit({ type: "store", change: { unwritten: [...this.#pending] }, isDurable: true });
 	}
+}
 
-	/** As many of the pending results as fit into one batch. */
-	#fitting(): WireRecord[] {
-		const records: WireRecord[] = [];
-		let bytes = FRAME_BYTES;
-		for (const record of this.#pending) {
-			bytes += JSON.stringify(record).length + 1;
-			if (records.length >= MAX_RECORDS_PER_BATCH || bytes > MAX_BATCH_BYTES) break;
-			records.push(record);
-		}
-		return records;
+/** How many of the records, from the first one on, fit into one batch. */
+function countFitting(records: readonly WireRecord[]): number {
+	let bytes = BATCH_OVERHEAD_BYTES;
+	for (const [index, record] of records.entries()) {
+		bytes += JSON.stringify(record).length + 1;
+		if (index >= MAX_RECORDS_PER_BATCH || bytes > MAX_BATCH_BYTES) return index;
 	}
+	return records.length;
 }

@@ -1,6 +1,6 @@
-// Everything that this node knows about the exponents: the records of all journals (the signed logs of results), and the state of each exponent. The state
-// depends only on the records and on which keys are trusted, not on the order in which the records arrived. Keys are represented by small numbers. Factors must
-// have been verified by division before they are added.
+// Everything that this node knows about the exponents: the results that all keys have published (table.ts), and the state of each exponent
+// (exponent-states.ts), which evaluation.ts derives from them. The state depends only on the results and on which keys are trusted, not on the order in
+// which the results arrived. Keys are given by small numbers. The caller must verify factors before it adds them.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packed, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
@@ -9,13 +9,14 @@ import {
 	type Chunk,
 	CHUNK_WIDTH,
 	chunkStart,
-	FACTORED,
 	ExponentStates,
+	isResolvedByResult,
+	type State,
+	STATE_NAMES,
+	FACTORED,
 	NOT_PRIME,
 	OPEN,
 	PRIME,
-	type State,
-	STATE_NAMES,
 	TESTED,
 	UNCHECKED,
 } from "./exponent-states.ts";
@@ -26,15 +27,17 @@ export interface OpenBlock extends Block {
 	readonly open: readonly number[];
 }
 
-/** The most exponents that one call of openBlocks tries for small factors, some 2 us each. This is enough for any ordinary call, and does not delay messages. */
-const OPEN_BLOCKS_CHECKS = 2_000;
+/** openBlocks() stops after trying this many exponents for small factors, about 2 us each, so that it does not delay messages. Ordinary calls need fewer. */
+const MAX_QUICK_CHECKS_PER_CALL = 2_000;
+
+/** A block is given by its first exponent. */
+type Filter = (exponent: number) => boolean;
 
 interface KnowledgeOptions {
-	/** The lowest exponent of the search. */
+	/** The range of the search, both ends included. If `to` is null, it has no end. */
 	readonly from?: number;
-	/** The highest exponent of the search; null if it has no end. */
 	readonly to?: number | null;
-	/** Properties of the node that evaluates contradicting records. By default it has no key, and can test every exponent soon. */
+	/** By default the node has no key of its own, and can test every exponent soon. */
 	readonly evaluator?: Pick<Evaluator, "own" | "canTestSoon">;
 }
 
@@ -42,18 +45,18 @@ export class Knowledge {
 	readonly states = new ExponentStates();
 	readonly #from: number;
 	readonly #to: number;
-	/** All exponents of the search below this one need no test. */
-	#reached: number;
+	/** No exponent of the search below this one needs a test. The frontier is looked for from here. */
+	#resolvedBelow: number;
 	readonly table = new RecordTable();
 	readonly #trusted = new Set<number>();
-	/** Keys that published a false result. Their factors do not count: after a restart, a false one comes from the database unverified. */
+	/** Keys that were caught lying. Even their factors do not count, because factors are not verified again when they are loaded from the database. */
 	readonly #rejected = new Set<number>();
 	readonly #evaluator: Evaluator;
-	/** Exponents that this node has tested without publishing a record, and whether each gives a prime. */
+	/** The small exponents, which this node tests without publishing the results, and whether each gives a prime. */
 	readonly #ownResults = new Map<number, boolean>();
 
 	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
-		this.#from = this.#reached = from;
+		this.#from = this.#resolvedBelow = from;
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
 			this.#trusted.has(key) || (kind === FACTOR && !this.#rejected.has(key));
@@ -64,7 +67,6 @@ export class Knowledge {
 		return { records: this.table.size, bytes: this.table.bytes + this.states.bytes };
 	}
 
-	/** Adds a record of a key. Returns what it changes. */
 	add(key: number, record: ResultRecord): Effect {
 		const { exponent } = record;
 		const entry = { key, ...packed(record) };
@@ -72,13 +74,13 @@ export class Knowledge {
 		const wasFactored = this.states.state(exponent) === FACTORED;
 		const count = this.table.insert(exponent, entry);
 		if (count === 0) return DUPLICATE;
-		if (this.#evaluator.isTrusted(entry)) this.#added(exponent, entry, count);
+		if (this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
 		const state = this.state(exponent);
 		const isIrrelevant = wasFactored || this.#ownResults.has(exponent) || state === "none" || state === "refuted";
 		if (count === 1) return isIrrelevant ? IRRELEVANT : FIRST;
-		const knownBefore = evaluate(exponent, before, this.#evaluator).wrongKeys;
+		const wrongBefore = evaluate(exponent, before, this.#evaluator).wrongKeys;
 		const { wrongKeys } = evaluate(exponent, this.table.of(exponent), this.#evaluator);
-		const newlyWrong = wrongKeys.filter((wrong) => !knownBefore.includes(wrong));
+		const newlyWrong = wrongKeys.filter((wrong) => !wrongBefore.includes(wrong));
 		const effect = effectOf(entry, before, newlyWrong);
 		return isIrrelevant ? { ...effect, type: "irrelevant" } : effect;
 	}
@@ -91,16 +93,16 @@ export class Knowledge {
 		for (const exponent of factored) this.#update(exponent);
 	}
 
-	/** Adds many records. numbers: the key numbers used here, or NOBODY, for those of the batch. agreed: called for two keys with the same residue. */
-	addPacked({ rows }: PackedRecords, numbers: Uint32Array, agreed?: (one: number, other: number, exponent: number) => void): void {
-		for (let at = 0; at < rows.length; at += PACKED_NUMBERS) {
-			const key = numbers[rows[at]!]!;
+	/** Adds stored results. `keyNumbers` maps their journal indexes to key numbers, or to NOBODY to skip them. Reports each pair of equal residues. */
+	addPacked({ rows }: PackedRecords, keyNumbers: Uint32Array, onAgreement?: (a: number, b: number, exponent: number) => void): void {
+		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+			const key = keyNumbers[rows[row]!]!;
 			if (key === NOBODY) continue;
-			const exponent = rows[at + 1]!;
-			const entry = { key, kind: rows[at + 2]!, high: rows[at + 3]!, low: rows[at + 4]!, shift: rows[at + 5]! };
+			const exponent = rows[row + 1]!;
+			const entry = { key, kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]!, shift: rows[row + 5]! };
 			const count = this.table.insert(exponent, entry);
-			if (count > 1 && agreed !== undefined) for (const other of agreeing(entry, this.table.of(exponent))) agreed(key, other, exponent);
-			if (count > 0 && this.#evaluator.isTrusted(entry)) this.#added(exponent, entry, count);
+			if (count > 1) for (const other of agreeing(entry, this.table.of(exponent))) onAgreement?.(key, other, exponent);
+			if (count > 0 && this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
 		}
 	}
 
@@ -114,28 +116,27 @@ export class Knowledge {
 		return [...wrongKeys].sort((a, b) => a - b);
 	}
 
-	/** The key published a false result, so its factors do not count any more. */
+	/** From now on the key's factors do not count. */
 	reject(key: number): void {
 		this.#rejected.add(key);
 		for (const exponent of this.table.exponentsOf(key)) if (this.states.state(exponent) === FACTORED) this.#update(exponent);
 	}
 
-	/** Sets the result of this node's own test of an exponent for which it publishes no record. It overrides all records. */
-	setOwnResult(exponent: number, prime: boolean): void {
-		this.#ownResults.set(exponent, prime);
+	/** Sets the result of this node's own test of an exponent for which it publishes nothing. This overrides the results of all keys. */
+	setOwnResult(exponent: number, givesPrime: boolean): void {
+		this.#ownResults.set(exponent, givesPrime);
 		this.#update(exponent);
 	}
 
-	/** The state of an exponent. Makes the quick check if necessary. */
+	/** Tries the exponent for small factors if that has not been done yet. */
 	state(exponent: number): State {
 		const state = this.states.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
 		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
 	}
 
-	/** Whether the exponent needs no test because of its records. Makes no quick check. */
-	isDecided(exponent: number): boolean {
-		const state = this.states.state(exponent);
-		return state !== undefined && state >= FACTORED && state < UNCHECKED;
+	/** Whether a result that counts has made further tests of the exponent unnecessary. */
+	hasResult(exponent: number): boolean {
+		return isResolvedByResult(this.states.state(exponent) ?? NOT_PRIME);
 	}
 
 	records(exponent: number): KnownRecord[] {
@@ -143,23 +144,23 @@ export class Knowledge {
 	}
 
 	/** Whether no exponent of the search needs a test. */
-	get isSettled(): boolean {
+	get isResolved(): boolean {
 		return this.frontier === null;
 	}
 
-	/** The lowest intervals of blocks that may need tests, below the highest exponent with a result. */
+	/** The lowest runs of blocks that may need tests although a higher exponent has a result. */
 	gaps(limit: number): Block[] {
 		const frontier = this.frontier;
 		return frontier === null ? [] : this.states.gaps(frontier, this.#to, limit);
 	}
 
-	/** The highest exponent of the search that has a deciding record; null if there is none. */
+	/** The highest exponent of the search that is resolved by a result; null if there is none. */
 	get highest(): number | null {
-		return this.states.highestSettled(this.#to);
+		return this.states.highestResolved(this.#to);
 	}
 
-	/** A trusted record of the exponent was added. count: how many records it has now. */
-	#added(exponent: number, entry: Entry, count: number): void {
+	/** `count` is the number of results that the exponent has now. The first one needs no evaluation. */
+	#onTrustedResult(exponent: number, entry: Entry, count: number): void {
 		if (count === 1) this.#setState(exponent, stateOf(entry));
 		else this.#update(exponent);
 	}
@@ -171,56 +172,60 @@ export class Knowledge {
 		return wrongKeys;
 	}
 
-	#setState(exponent: number, byRecords: number): void {
+	#setState(exponent: number, byResults: number): void {
 		const isPrimeHere = this.#ownResults.get(exponent);
 		const ownState = isPrimeHere === true ? PRIME : TESTED;
-		const state = this.states.decide(exponent, isPrimeHere === undefined ? byRecords : ownState);
-		if (state >= UNCHECKED && exponent >= this.#from) this.#reached = Math.min(this.#reached, exponent);
+		const state = this.states.set(exponent, isPrimeHere === undefined ? byResults : ownState);
+		if (state >= UNCHECKED && exponent >= this.#from) this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
 	}
 
 	// The exponents that need a test
 
 	/** The lowest exponent of the search that needs a test; null if there is none. After a start with a million results, the first call takes 0.2 s. */
 	get frontier(): number | null {
-		while (this.#reached <= this.#to) {
-			const start = chunkStart(this.#reached);
-			this.states.check(start);
-			if (this.states.state(this.#reached)! >= OPEN) return this.#reached;
-			this.#reached = this.states.make(start).unsettled === 0 ? start + CHUNK_WIDTH : this.#reached + 1;
+		while (this.#resolvedBelow <= this.#to) {
+			const start = chunkStart(this.#resolvedBelow);
+			const chunk = this.states.chunkAt(start);
+			chunk.trySmallFactors();
+			if (this.states.state(this.#resolvedBelow)! >= OPEN) return this.#resolvedBelow;
+			this.#resolvedBelow = chunk.openCount === 0 ? start + CHUNK_WIDTH : this.#resolvedBelow + 1;
 		}
 		return null;
 	}
 
-	/** The lowest blocks that need tests. One call makes only some OPEN_BLOCKS_CHECKS quick checks, so there may be fewer than `limit`. */
-	openBlocks(limit: number, skip: (blockStart: number) => boolean, isLeftOut: (exponent: number) => boolean = () => false): OpenBlock[] {
+	/** The lowest blocks that need tests, without the blocks and exponents that are to be skipped. May return fewer than `limit` to save time. */
+	openBlocks(limit: number, skipBlock: Filter, skipExponent: Filter = () => false): OpenBlock[] {
 		const blocks: OpenBlock[] = [];
 		const { frontier } = this;
 		if (frontier === null) return blocks;
-		let checks = 0;
+		let quickChecks = 0;
 		for (let start = chunkStart(frontier); start <= this.#to; start += CHUNK_WIDTH) {
-			if (blocks.length === limit || checks >= OPEN_BLOCKS_CHECKS) break;
-			checks += this.states.check(start);
-			const chunk = this.states.make(start);
-			// Most chunks are settled if results lie far above the frontier. Reading all their states would block the node for a long time.
-			if (chunk.unsettled === 0) continue;
-			for (const block of this.#openIn(chunk, skip, isLeftOut)) if (blocks.push(block) === limit) break;
+			if (blocks.length === limit || quickChecks >= MAX_QUICK_CHECKS_PER_CALL) break;
+			const chunk = this.states.chunkAt(start);
+			quickChecks += chunk.trySmallFactors();
+			// There may be very many finished chunks above the frontier. Reading all their states would block the node for a long time.
+			if (chunk.openCount === 0) continue;
+			for (const block of this.#openBlocksIn(chunk, skipBlock, skipExponent)) {
+				blocks.push(block);
+				if (blocks.length === limit) break;
+			}
 		}
 		return blocks;
 	}
 
-	*#openIn(chunk: Chunk, skip: (blockStart: number) => boolean, isLeftOut: (exponent: number) => boolean): Generator<OpenBlock> {
+	*#openBlocksIn(chunk: Chunk, skipBlock: Filter, skipExponent: Filter): Generator<OpenBlock> {
 		const { states } = chunk;
-		const last = Math.min(states.length, chunk.index(this.#to + 1));
-		for (let index = Math.max(0, chunk.index(this.#from)); index < last; index++) {
+		const endIndex = Math.min(states.length, chunk.index(this.#to + 1));
+		for (let index = Math.max(0, chunk.index(this.#from)); index < endIndex; index++) {
 			if (states[index]! < OPEN) continue;
 			const block = blockOf(chunk.exponent(index));
-			const end = Math.min(last, chunk.index(block.end));
-			if (!skip(block.start)) {
+			const blockEnd = Math.min(endIndex, chunk.index(block.end));
+			if (!skipBlock(block.start)) {
 				const open: number[] = [];
-				for (let at = index; at < end; at++) if (states[at]! >= OPEN && !isLeftOut(chunk.exponent(at))) open.push(chunk.exponent(at));
+				for (let i = index; i < blockEnd; i++) if (states[i]! >= OPEN && !skipExponent(chunk.exponent(i))) open.push(chunk.exponent(i));
 				if (open.length > 0) yield { ...block, open };
 			}
-			index = end - 1;
+			index = blockEnd - 1;
 		}
 	}
 }

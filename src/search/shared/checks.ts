@@ -1,238 +1,227 @@
-// Decides which results of other keys this node tests again: to confirm a prime, to settle a dispute, to find out whether an untrusted key can be
-// trusted, and as a random double check of trusted keys. The choice is random, so that nobody can know which false results would go unnoticed.
-import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS, BATCH_INTERVAL_MS, EVICTION_FRACTION, CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
+// Decides which results of other keys this node tests again. Such a repeated test is called a check. There are four reasons for one, most urgent first:
+// - prime: a key claims that the exponent gives a prime.
+// - dispute: keys have published different results for the exponent.
+// - untrusted: a new key becomes trusted once a few of its results are confirmed.
+// - double-check: a small share of the results of trusted keys is repeated.
+// The last two kinds are chosen at random, so that a liar cannot know which false results would go unnoticed. Anybody can create keys, so the work that
+// untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks. Keys are given by number.
+import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type ResultRecord, saysPrime } from "../record.ts";
-import type { PartDependencies, SharedSearchOptions } from "./events.ts";
+import type { PartDependencies } from "./events.ts";
 import type { Trust } from "./trust.ts";
 
-interface Dependencies
-	extends Pick<PartDependencies, "random" | "secondsPerTest" | "trustedAtWork">, Pick<SharedSearchOptions, "doubleCheck"> {
+interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "random" | "secondsPerTest"> {
+	/** The share of the results of trusted keys that all nodes together check. */
+	readonly doubleCheck: number;
 	readonly trust: Pick<Trust, "confirmed" | "isUntrusted">;
 	/** The lowest exponent that needs a test, or the end of the search. */
 	readonly frontier: () => number;
-	/** Whether this node has a result of its own for the exponent. */
 	readonly isTestedHere: (exponent: number) => boolean;
 }
 
-/** The reasons for a check, the most urgent first. */
 const CHECK_REASONS = ["prime", "dispute", "untrusted", "double-check"] as const;
 export type CheckReason = (typeof CHECK_REASONS)[number];
 
-/** The most checks that wait for each reason, and the most disputes that are remembered. */
-const CHECKS = 4_096;
-/** After a test that only an untrusted key calls for, no other is made for this many times as long, since new keys cost nothing. */
-const PAUSE_AFTER_UNTRUSTED = 7;
-/** The most primes that one key may claim: more than are known. */
-const PRIMES_PER_KEY = 64;
-/** After this time any node may test a disputed exponent. Until then a single node is responsible for it. */
-const DISPUTE_PATIENCE_MS = 120_000;
-/** From this many random results of each untrusted key the ones to test are taken. */
-const SAMPLE = 2 * CONFIRMATIONS_FOR_TRUST;
-/** The time between two turns at which this node may check an untrusted key, so that it can first receive the results of other nodes. */
-const TURN_MS = 2 * BATCH_INTERVAL_MS;
-/** The average number of nodes that use the same turn. If one of them finds that a key can be trusted, the others that trust this node learn of it. */
-const AT_ONE_TURN = 2;
-/** Each node uses at least this share of its turns, because many new keys may arrive at once. */
-const TURNS_USED_AT_LEAST = 1 / 50;
+/** untrusted: the result of an untrusted key is on one side. Otherwise both sides are trusted, and two or more than two trusted keys are involved. */
+export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
 
-/** Keys have published different results for an exponent, and the records do not show which one is right. */
-export interface Dispute {
-	/** Whether fewer than two trusted keys are involved. */
-	readonly isOfUntrusted: boolean;
-	/** Whether at least three trusted keys are involved. A majority proves nothing to this node, so it makes its own test without waiting for others. */
-	readonly isOfMany: boolean;
-}
+/** The limit of each queue of checks, and of the list of disputes. */
+const MAX_QUEUED = 4_096;
+/** More than the number of known Mersenne primes. */
+const MAX_CLAIMED_PRIMES_PER_KEY = 64;
+/** A rate-limited check is followed by a pause of this many times its duration. */
+const PAUSE_FACTOR = 7;
+/** At first a single node is responsible for a dispute. After this time every node is. */
+const DISPUTE_TIMEOUT_MS = 120_000;
+/** How many random results of each untrusted key are held ready for checking. */
+const SAMPLE_SIZE = 2 * CONFIRMATIONS_FOR_TRUST;
+/** Untrusted keys are checked in rounds, one key per round. In between, this node receives the checks of other nodes, which may save it its own. */
+const MIN_ROUND_INTERVAL_MS = 2 * BATCH_INTERVAL_MS;
+/** How many of the nodes that trust each other take part in a round, on average. A check by one of them convinces all. */
+const NODES_PER_ROUND = 2;
+/** Even in a large network each node takes part in some rounds, because many new keys may arrive at once. */
+const MIN_ROUND_PROBABILITY = 1 / 50;
 
 export class Checks {
 	readonly #dependencies: Dependencies;
-	readonly #waiting = new Map(CHECK_REASONS.map((reason) => [reason, new Set<number>()]));
-	/** A uniform random sample of the exponents of each untrusted key, and how many it was drawn from (reservoir sampling, algorithm R). */
+	/** The exponents that wait to be checked, by reason, most urgent first. */
+	readonly #queues = new Map(CHECK_REASONS.map((reason) => [reason, new Set<number>()]));
+	/** The claimed primes of each key that are not queued yet. */
+	readonly #claimedPrimes = new Map<number, Set<number>>();
+	readonly #disputes = new Map<number, { readonly kind: DisputeKind; readonly since: number }>();
+	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
+	/** For each untrusted key, a uniform random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
-	readonly #disputes = new Map<number, Dispute & { readonly since: number }>();
-	/** The exponents that each key claims to give primes. One of each key is tested in turn. */
-	readonly #primes = new Map<number, Set<number>>();
-	/** When this node may next make a test that only an untrusted key calls for. */
-	readonly #pauseUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
-	/** The next turn of this node to choose an untrusted key; null until the first untrusted key has published a result. */
-	#turnAt: number | null = null;
-	/** The untrusted key whose results are to be checked now. */
-	#checkedKey: number | null = null;
-	/** How many checks of untrusted keys were made in advance of double checks. Both repeat a test, and together they make up the share. */
-	#ahead = 0;
-	/** The time between two turns of this node. */
-	#turnMs = TURN_MS;
+	/** Null until an untrusted key has published a result. */
+	#nextRoundAt: number | null = null;
+	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
+	/** The key whose results are in the queue "untrusted". */
+	#keyUnderCheck: number | null = null;
+	/** Each check of an untrusted key replaces a later double check, so that both kinds together stay within the share of repeated tests. */
+	#doubleChecksToSkip = 0;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Takes the next check from the queues; undefined if there is none. This node checks one untrusted key at a time. */
+	/** Removes and returns the most urgent check; undefined if none is due. */
 	next(now: number): { readonly exponent: number; readonly reason: CheckReason } | undefined {
-		const prime = this.#nextPrime(now);
-		if (prime !== undefined) this.add(prime, "prime");
-		if (this.#waiting.get("untrusted")!.size === 0 && this.#samples.size > 0 && now >= (this.#turnAt ?? now)) this.#takeTurn(now);
-		for (const [reason, waiting] of this.#waiting)
-			for (const exponent of waiting) {
-				if (this.#isTooEarly(exponent)) continue;
-				waiting.delete(exponent);
+		this.#queueClaimedPrime(now);
+		const isRoundDue = this.#samples.size > 0 && now >= (this.#nextRoundAt ?? now);
+		if (isRoundDue && this.#queues.get("untrusted")!.size === 0) this.#startRound(now);
+		for (const [reason, queue] of this.#queues) {
+			for (const exponent of queue) {
+				if (this.#isTooFarAhead(exponent)) continue;
+				queue.delete(exponent);
 				if (reason !== "dispute" && this.#dependencies.isTestedHere(exponent)) continue;
-				if (reason === "untrusted") this.#ahead++;
+				if (reason === "untrusted") this.#doubleChecksToSkip++;
 				return { exponent, reason };
 			}
+		}
 		return undefined;
 	}
 
-	/** Another key has published a new result. */
-	received(now: number, key: number, record: ResultRecord): void {
+	/** Considers a new result of another key for a check. */
+	onResult(now: number, key: number, record: ResultRecord): void {
 		const { exponent } = record;
-		const { doubleCheck, trustedAtWork, random, trust } = this.#dependencies;
-		if (saysPrime(record) && !this.#isLong(exponent)) {
-			const primes = this.#primes.get(key) ?? new Set();
-			if (primes.size < PRIMES_PER_KEY) this.#primes.set(key, primes.add(exponent));
-		}
+		const { doubleCheck, activeTrustedCount, random, trust } = this.#dependencies;
 		if (record.kind === "factor") return;
+		if (saysPrime(record) && !this.#isLong(exponent)) {
+			const primes = this.#claimedPrimes.get(key) ?? new Set();
+			if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
+		}
 		if (trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		// Each node chooses by itself, so that nobody knows which results are checked. All nodes together check the share.
-		const isDrawn = record.isByProof !== true && random() < doubleCheck / Math.max(1, trustedAtWork());
-		if (isDrawn && this.#ahead > 0) this.#ahead--;
-		else if (isDrawn) this.add(exponent, "double-check");
+		// Every node draws independently, so the probability is divided by the number of nodes that draw.
+		if (record.isByProof === true || random() >= doubleCheck / Math.max(1, activeTrustedCount())) return;
+		if (this.#doubleChecksToSkip > 0) this.#doubleChecksToSkip--;
+		else this.add(exponent, "double-check");
 	}
 
-	/** Queues a check. If there are too many, the highest exponents are dropped. */
+	/** Queues a check. If the queue overflows, its highest exponents are dropped. */
 	add(exponent: number, reason: CheckReason): void {
-		const waiting = this.#waiting.get(reason)!;
-		waiting.add(exponent);
-		if (waiting.size > CHECKS) for (const high of highest(waiting)) waiting.delete(high);
+		const queue = this.#queues.get(reason)!;
+		queue.add(exponent);
+		if (queue.size > MAX_QUEUED) for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
 	}
 
-	/** Whether a test is too long to be made only to find out about a key. */
 	#isLong(exponent: number): boolean {
 		return this.#dependencies.secondsPerTest(exponent) * 1_000 > MAX_TRUST_CHECK_MS;
 	}
 
 	/** A long check waits until the search comes near its exponent. */
-	#isTooEarly(exponent: number): boolean {
+	#isTooFarAhead(exponent: number): boolean {
 		return this.#isLong(exponent) && exponent > MAX_CHECK_FRONTIER_RATIO * this.#dependencies.frontier();
 	}
 
-	/** Begins the pause that goes with a test that only an untrusted key calls for. False if the last pause has not ended: then the test has to wait. */
-	#beginPause(now: number, reason: "prime" | "dispute", exponent: number): boolean {
-		if (now < this.#pauseUntil[reason]) return false;
-		this.#pauseUntil[reason] = now + (1 + PAUSE_AFTER_UNTRUSTED) * this.#dependencies.secondsPerTest(exponent) * 1_000;
+	/** The rate limit. Returns whether the check may be queued now, and if so, blocks further ones for its duration and a pause. */
+	#passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
+		if (now < this.#pausedUntil[reason]) return false;
+		this.#pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
 		return true;
 	}
 
-	// Claimed primes
-
-	/** The next claimed prime to test. The keys take turns. */
-	#nextPrime(now: number): number | undefined {
-		for (const [key, primes] of this.#primes) {
-			const [exponent] = primes;
-			const isOfUntrusted = this.#dependencies.trust.isUntrusted(key);
-			if (exponent === undefined || (isOfUntrusted && !this.#beginPause(now, "prime", exponent))) continue;
+	/** Queues one claimed prime. The keys are served round-robin, and the untrusted ones are rate-limited. */
+	#queueClaimedPrime(now: number): void {
+		for (const [key, primes] of this.#claimedPrimes) {
+			const exponent = primes.values().next().value!;
+			if (this.#dependencies.trust.isUntrusted(key) && !this.#passRateLimit(now, "prime", exponent)) continue;
 			primes.delete(exponent);
-			this.#primes.delete(key);
-			if (primes.size > 0) this.#primes.set(key, primes);
-			return exponent;
+			// Deleting and setting again moves the key to the end of the map.
+			this.#claimedPrimes.delete(key);
+			if (primes.size > 0) this.#claimedPrimes.set(key, primes);
+			return this.add(exponent, "prime");
 		}
-		return undefined;
 	}
 
 	// Disputes
 
-	/** The results for the exponent contradict each other. Returns whether this was unknown. */
-	disputed(now: number, exponent: number, dispute: Dispute): boolean {
-		const known = this.#disputes.get(exponent);
-		const isNew = known === undefined || (known.isOfUntrusted && !dispute.isOfUntrusted);
-		if (isNew || dispute.isOfMany) this.#disputes.set(exponent, { ...dispute, since: now });
-		if (this.#disputes.size > CHECKS) for (const high of highest(this.#disputes.keys())) this.settled(high);
+	/** Records that the results for the exponent contradict each other. Returns true if the dispute is new, or is now between trusted keys. */
+	addDispute(now: number, exponent: number, kind: DisputeKind): boolean {
+		const previousKind = this.#disputes.get(exponent)?.kind;
+		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
+		if (isNew || kind === "many-trusted") this.#disputes.set(exponent, { kind, since: now });
+		if (this.#disputes.size > MAX_QUEUED) for (const evicted of exponentsToEvict(this.#disputes.keys())) this.endDispute(evicted);
 		return isNew && this.#disputes.has(exponent);
 	}
 
-	/** Queues the disputes that this node has to settle: those for which it is responsible, and those that have been open for too long. */
-	queueDisputes(now: number, isForThisNode: (exponent: number) => boolean): void {
-		for (const [exponent, { since, isOfUntrusted, isOfMany }] of this.#disputes) {
-			const isDue = isOfMany || now - since >= DISPUTE_PATIENCE_MS || isForThisNode(exponent);
-			if (!isDue || this.#isTooEarly(exponent)) continue;
-			// Every node tests a dispute of many keys, so it must not take more of a node's time than one of untrusted keys.
-			const needsPause = isOfUntrusted || isOfMany;
-			if (!needsPause || this.#beginPause(now, "dispute", exponent)) this.add(exponent, "dispute");
+	/** Queues a check for each dispute that this node has to decide now. */
+	queueDisputes(now: number, isResponsible: (exponent: number) => boolean): void {
+		for (const [exponent, { kind, since }] of this.#disputes) {
+			// A majority proves nothing, so every node decides a dispute among many keys by its own test. That is costly, and therefore rate-limited too.
+			const isDue = kind === "many-trusted" || now - since >= DISPUTE_TIMEOUT_MS || isResponsible(exponent);
+			if (!isDue || this.#isTooFarAhead(exponent)) continue;
+			if (kind === "two-trusted" || this.#passRateLimit(now, "dispute", exponent)) this.add(exponent, "dispute");
 		}
 	}
 
-	/** The results for the exponent do not contradict each other any more. */
-	settled(exponent: number): void {
+	endDispute(exponent: number): void {
 		this.#disputes.delete(exponent);
-		this.#waiting.get("dispute")!.delete(exponent);
+		this.#queues.get("dispute")!.delete(exponent);
 	}
 
-	get disputes(): number[] {
+	get disputedExponents(): number[] {
 		return [...this.#disputes.keys()];
 	}
 
 	// Untrusted keys
 
-	/** If the key is untrusted, considers this result for the tests that find out whether it can be trusted. */
+	/** If the key is untrusted and the test is not too long, offers the exponent to the key's sample (reservoir sampling, Algorithm R). */
 	sample(now: number, key: number, exponent: number): void {
-		if (!this.#dependencies.trust.isUntrusted(key) || this.#isLong(exponent)) return;
-		const seconds = this.#dependencies.secondsPerTest(exponent);
-		// Fast nodes have their first turn sooner. After their checks a slow node often has nothing left to do.
-		this.#turnAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
-		this.#turnMs = TURN_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
-		let sample = this.#samples.get(key);
-		if (sample === undefined) this.#samples.set(key, (sample = { exponents: [], seen: 0 }));
+		const { random, secondsPerTest, trust } = this.#dependencies;
+		if (!trust.isUntrusted(key) || this.#isLong(exponent)) return;
+		const seconds = secondsPerTest(exponent);
+		// Fast nodes start sooner. After their checks, a slow node often has none left to run.
+		this.#nextRoundAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
+		this.#roundIntervalMs = MIN_ROUND_INTERVAL_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
+		const sample = this.#samples.get(key) ?? { exponents: [], seen: 0 };
+		this.#samples.set(key, sample);
 		sample.seen++;
-		if (sample.exponents.length < SAMPLE) sample.exponents.push(exponent);
-		else {
-			const place = Math.floor(this.#dependencies.random() * sample.seen);
-			if (place < SAMPLE) sample.exponents[place] = exponent;
-		}
+		const index = sample.exponents.length < SAMPLE_SIZE ? sample.exponents.length : Math.floor(random() * sample.seen);
+		if (index < SAMPLE_SIZE) sample.exponents[index] = exponent;
 	}
 
-	/** The more nodes trust each other, the fewer of its turns each of them uses. So a new key causes only a few tests in the whole network. */
-	#takeTurn(now: number): void {
-		const { random, trustedAtWork, trust } = this.#dependencies;
-		this.#turnAt = now + this.#turnMs;
-		if (random() >= Math.max(AT_ONE_TURN / (1 + trustedAtWork()), TURNS_USED_AT_LEAST)) return;
-		const key = this.#nearest();
+	/** Queues the checks that one untrusted key still needs. The more nodes there are, the more rounds each skips, so a new key costs only a few tests. */
+	#startRound(now: number): void {
+		const { random, activeTrustedCount, trust } = this.#dependencies;
+		this.#nextRoundAt = now + this.#roundIntervalMs;
+		if (random() >= Math.max(NODES_PER_ROUND / (1 + activeTrustedCount()), MIN_ROUND_PROBABILITY)) return;
+		const key = this.#keyClosestToTrust();
 		if (key === undefined) {
-			this.#turnAt = now + BATCH_INTERVAL_MS;
+			this.#nextRoundAt = now + BATCH_INTERVAL_MS;
 			return;
 		}
+		this.#keyUnderCheck = key;
 		const { exponents } = this.#samples.get(key)!;
-		const confirmed = trust.confirmed(key);
-		this.#checkedKey = key;
-		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - confirmed)) this.add(exponent, "untrusted");
+		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key))) this.add(exponent, "untrusted");
 		if (exponents.length === 0) this.#samples.delete(key);
 	}
 
-	/** The untrusted key that needs the fewest checks to become trusted, at random among equals; undefined if none has enough results. */
-	#nearest(): number | undefined {
+	/** The key with the most confirmed results, among those whose sample is large enough to make them trusted. Ties are broken at random. */
+	#keyClosestToTrust(): number | undefined {
 		const { random, trust } = this.#dependencies;
-		let nearest: number | undefined;
-		let most = 0;
+		let best: { readonly key: number; readonly score: number } | undefined;
 		for (const [key, { exponents }] of this.#samples) {
 			const confirmed = trust.confirmed(key);
-			const near = 1 + confirmed + random();
-			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && near > most) [nearest, most] = [key, near];
+			const score = confirmed + random();
+			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && (best === undefined || score > best.score)) best = { key, score };
 		}
-		return nearest;
+		return best?.key;
 	}
 
-	/** The key is trusted now, so it need not be checked as an untrusted one. */
-	trusted(key: number): void {
+	/** Cancels the checks that were to find out whether the key can be trusted. */
+	stopSampling(key: number): void {
 		this.#samples.delete(key);
-		if (key === this.#checkedKey) this.#waiting.get("untrusted")!.clear();
+		if (key === this.#keyUnderCheck) this.#queues.get("untrusted")!.clear();
 	}
 
-	/** The key was rejected or its journal was deleted. */
+	/** Call this when the key is rejected or its journal is deleted. */
 	forget(key: number): void {
-		this.trusted(key);
-		this.#primes.delete(key);
+		this.stopSampling(key);
+		this.#claimedPrimes.delete(key);
 	}
 }
 
-/** The exponents to drop if there is no room: the highest ones, which the search reaches last. */
-function highest(exponents: Iterable<number>): number[] {
-	return [...exponents].sort((one, other) => other - one).slice(0, CHECKS * EVICTION_FRACTION);
+/** The highest exponents, because the search reaches them last. */
+function exponentsToEvict(exponents: Iterable<number>): number[] {
+	return [...exponents].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
 }

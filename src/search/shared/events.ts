@@ -1,17 +1,19 @@
-// The interface of the shared search and of its journals: options, dependencies, inputs, outputs and events.
+// The interface of the shared search (shared-search.ts), a state machine without I/O: its options, dependencies, inputs, outputs and events.
+// Terms: every node has a signing key. It reserves blocks of neighbouring exponents by announcing a lease, and publishes its results in its journal, a signed
+// append-only log that consists of numbered batches. Names that are stored or logged use older words: "cell" for block and "page" for batch.
 import type { KeyFault } from "../../common/penalties.ts";
+import type { Batch, HashedBatch } from "../batch.ts";
 import type { Journals } from "../journals/journals.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
-import type { HashedBatch, Batch } from "../batch.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
-import type { FactorRecord, ResidueRecord, WireRecord } from "../record.ts";
+import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
 
 export interface SharedSearchOptions {
 	readonly key: string;
 	/** The range of exponents, both ends included. If `to` is null, the search has no end. */
 	readonly from: number;
 	readonly to: number | null;
-	/** The number of compute processes; 0 if this node tests nothing. */
+	/** The number of compute processes; 0 if this node runs no tests. */
 	readonly workers: number;
 	/** How many short tests the engine is given at the same time. */
 	readonly testsAtOnce: number;
@@ -20,54 +22,55 @@ export interface SharedSearchOptions {
 }
 
 export interface SharedSearchDependencies {
-	/** Returns a number from 0 up to, but not including, 1. */
+	/** Like Math.random. */
 	readonly random: () => number;
 	readonly sign: (text: string) => string;
 	readonly hash: (text: string) => string;
-	/** The estimated time that a test takes one compute process of this node. */
+	/** The estimated duration of a test in one compute process of this node. */
 	readonly secondsPerTest: (exponent: number) => number;
 	/** How much of this node's running test of the exponent is done, from 0 to 1. */
 	readonly shareDone: (exponent: number) => number;
 	/** Whether the decimal number is a proper divisor of 2^exponent - 1. */
 	readonly isFactor: (exponent: number, factor: string) => boolean;
-	/** Whether an outside source, such as GIMPS, lists the exponent as composite. This settles nothing here, but such exponents are tested last. */
+	/** Whether an outside source, such as GIMPS, lists the exponent as composite. That does not resolve it, but such exponents are tested last. */
 	readonly isListedComposite?: (exponent: number) => boolean;
 }
 
-/** What SharedSearch passes on to its parts. Each part names in its own file which of these it uses. */
+/** What SharedSearch passes to its parts. */
 export interface PartDependencies extends SharedSearchDependencies {
 	readonly options: SharedSearchOptions;
 	readonly emit: (output: SharedOutput) => void;
 	readonly ask: Ask;
 	readonly journals: Journals;
-	/** Whether this node has received messages for this long without a pause. */
-	readonly hasListened: (now: number, forMs: number) => boolean;
-	/** The other keys that hold leases now. */
-	readonly atWork: () => Iterable<number>;
-	/** How many of these keys are trusted. */
-	readonly trustedAtWork: () => number;
+	/** Whether this node has been receiving messages without interruption for at least this long. */
+	readonly hasBeenOnline: (now: number, forMs: number) => boolean;
+	/** The numbers of the other keys that currently hold leases. */
+	readonly activeKeys: () => Iterable<number>;
+	/** An estimate of how many of these keys are trusted. */
+	readonly activeTrustedCount: () => number;
 }
 
 // Journals and partners
 
-/** What this node knows of the journal of one key. The batches themselves are in the node's database. */
+/** What this node knows about the journal of one key. The batches themselves are in the database. */
 export interface Journal {
 	readonly key: string;
-	/** A short name for the key while its journal is here; afterwards another key may get it. This node's own key has 0. */
+	/** A small number that stands for the key in memory; 0 for this node's own key. It is reused after the journal is deleted. */
 	readonly number: number;
-	readonly hashOfKey: number;
-	/** The number of the last batch that is here; 0 if there is none. */
+	/** For rendezvous hashing (blocks.ts). */
+	readonly keyHash: number;
+	/** The number of the last batch that this node has; 0 if it has none. */
 	readonly seq: number;
-	/** The hash of that batch's text; empty if there is none. */
+	/** The hash of that batch; empty if there is none. */
 	readonly hash: string;
-	/** Bytes stored of the journal: the texts of its batches, and the proof of a fork. */
+	/** The stored size: the texts of all batches, and the proof of a fork if there is one. */
 	readonly bytes: number;
 	readonly trust: TrustLevel;
 	/** When this node last received something new that the key signed. */
 	readonly lastSeenAt: number;
 }
 
-/** Whether this node trusts a key's results. Journals of rejected keys are deleted first to make room, and those of trusted ones never. */
+/** A key starts out untrusted. It becomes trusted when its results are confirmed, and rejected when it is caught lying. */
 export type TrustLevel = "rejected" | "untrusted" | "trusted";
 
 /** A peer that takes part in the shared search, and the link to it. */
@@ -89,165 +92,154 @@ export type TestOutcome = Pick<FactorRecord, "kind" | "factor" | "b1"> | Residue
 export type ResidueOutcome = Pick<ResidueRecord, "kind" | "res64" | "shift"> & { readonly proof?: Proof };
 export type TestKind = ResidueRecord["kind"];
 
-/** The result of checking a proof file. holds: it proves this residue. wrong-file: its hash is wrong. failed: it could not be checked. */
+/** holds: the file proves this residue. false: the proof is invalid. wrong-file: its hash is not the expected one. failed: it could not be checked. */
 export type ProofVerdict = { readonly type: "holds"; readonly res64: string } | { readonly type: "false" | "wrong-file" | "failed" };
 
-// Questions: outputs that take time. Each has an id, which the input with its answer repeats.
+// Questions: outputs that a later input answers. Both carry the same id.
 
-/** Each question by its type, with the answer. */
-interface Questions {
-	/** Checks signatures. The answers come in the order of the batches. */
-	readonly "verify-batches": [
-		{ readonly batches: readonly Batch[] },
-		{ readonly type: "batches-verified"; readonly answers: readonly VerifiedBatch[] },
-	];
-	/** Checks signatures. The answers come in the order of the leases. */
-	readonly "verify-leases": [
-		{ readonly leases: readonly SignedLease[] },
-		{ readonly type: "leases-verified"; readonly answers: readonly boolean[] },
-	];
-	readonly "read-batches": [{ readonly wants: readonly Want[] }, { readonly type: "batches-read" } & BatchesRead];
-	/** Reads a piece of a proof file from position `at`. The answer is empty if the file is not here. */
-	readonly "read-piece": [{ readonly hash: string; readonly at: number }, { readonly type: "piece-read"; readonly bytes: string }];
+type Question =
+	| { readonly type: "verify-batches"; readonly batches: readonly Batch[] }
+	| { readonly type: "verify-leases"; readonly leases: readonly SignedLease[] }
+	| { readonly type: "read-batches"; readonly wants: readonly Want[] }
+	/** Reads the piece of a proof file that starts at byte `at`. */
+	| { readonly type: "read-piece"; readonly hash: string; readonly at: number };
+
+/** The answer to each type of question. Signature checks are answered in the order of the batches or leases. */
+interface Answers {
+	readonly "verify-batches": { readonly type: "batches-verified"; readonly answers: readonly VerifiedBatch[] };
+	readonly "verify-leases": { readonly type: "leases-verified"; readonly answers: readonly boolean[] };
+	readonly "read-batches": { readonly type: "batches-read" } & BatchesRead;
+	/** The piece in base64url; empty if this node does not have the file. */
+	readonly "read-piece": { readonly type: "piece-read"; readonly bytes: string };
 }
 
-/** The hash and length of a batch's text; null if the batch's signature is invalid. */
+/** Outputs the question, and calls back when the answer arrives. */
+export type Ask = <Asked extends Question>(question: Asked, onAnswer: (now: number, answer: Answers[Asked["type"]]) => void) => void;
+
+/** The hash and length of a batch's text; null if its signature is invalid. */
 export type VerifiedBatch = { readonly hash: string; readonly bytes: number } | null;
 
-/** The batches that fit into one RESULT, the bytes of their texts, and the requests that remain. */
+/** The batches that fit into one RESULT message, the length of their texts, and the requests that remain. */
 export interface BatchesRead {
 	readonly batches: readonly Batch[];
 	readonly bytes: number;
 	readonly remaining: readonly Want[];
 }
 
-type Question = { [Type in keyof Questions]: { readonly type: Type; readonly id: number } & Questions[Type][0] }[keyof Questions];
-type Answer = { [Type in keyof Questions]: { readonly id: number } & Questions[Type][1] }[keyof Questions];
-
-/** Asks a question, and calls back with the answer. */
-export type Ask = (
-	question: {
-		[Type in keyof Questions]: {
-			readonly type: Type;
-			readonly onAnswer: (now: number, answer: Questions[Type][1]) => void;
-		} & Questions[Type][0];
-	}[keyof Questions],
-) => void;
-
 // Inputs
 
 export type SharedInput =
-	| Answer
+	| (Answers[keyof Answers] & { readonly id: number })
 	/** The first input, exactly once. */
 	| { readonly type: "start"; readonly restored: RestoredSearch }
-	/** Records of the remembered journals. Each refers to its journal by the index in that list. Comes before "loaded". */
+	/** Stored records, in any number of parts before "loaded". Each refers to its journal by its index in RestoredSearch.journals. */
 	| { readonly type: "restored-records"; readonly records: PackedRecords }
-	/** Everything remembered has been passed on, so the search may begin. */
+	/** All stored records have been passed in, so the search may begin. */
 	| { readonly type: "loaded" }
 	| { readonly type: "timer" }
-	/** The search may look for work, because the generate routine of the protocol ran. */
+	/** Starts or resumes the search. */
 	| { readonly type: "search" }
-	/** This node found a prime. It takes no new work until the next "search". */
+	/** This node has found a prime. Until the next "search", it starts no tests except checks of other nodes' results. */
 	| { readonly type: "pause" }
-	/** The node is asleep. It tests nothing until the next "search". */
+	/** Cancels all tests. None is started until the next "search". */
 	| { readonly type: "stop-search" }
-	/** The node stops. Results that are not in a batch yet are written. */
+	/** The node is shutting down. Results that are not in a batch yet are written. */
 	| { readonly type: "stop" }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }
-	/** Answers "await-drain": the link has sent everything that was queued. */
+	/** Answers "await-drain". */
 	| { readonly type: "drained"; readonly link: number }
-	/** Whether the database works at present. While it does not, no more batches are requested. */
+	/** The database has failed, or works again. While it fails, no batches are requested. */
 	| { readonly type: "storage"; readonly works: boolean }
-	/** Answers "test". */
 	| { readonly type: "tested"; readonly exponent: number; readonly outcome: TestOutcome }
-	/** Answers "test" if the engine could not make the test. */
 	| { readonly type: "test-failed"; readonly exponent: number }
-	/** The protocol tests a prime that a peer claims. The search does not test the exponent at the same time, and uses the result. */
+	/** The protocol is testing a prime that a peer claims. The search does not start a test of the same exponent meanwhile, and uses the result. */
 	| { readonly type: "claim-test-started"; readonly exponent: number }
-	/** That test has ended. outcome: null if there was no test after all. */
+	/** The outcome is null if the claim was decided without a test. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
-	/** Answers "check-proof". */
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }
-	/** Factors from an imported list, each verified by division; ascending by exponent, one for each. */
-	| { readonly type: "factors-listed"; readonly factors: readonly Pick<FactorRecord, "exponent" | "factor">[] };
+	/** Factors from an imported list, already verified by division; one for each exponent, in ascending order. */
+	| { readonly type: "factors-listed"; readonly factors: readonly ListedFactor[] };
 
 /** What the database returns after a restart. */
 export interface RestoredSearch {
 	readonly journals: readonly Pick<Journal, "key" | "seq" | "hash" | "bytes">[];
 	readonly forks: readonly Fork[];
-	/** Whether the last batches of this node's own journal may be lost. Then it asks its peers for them before it writes a batch. */
+	/** Whether the last batches of this node's journal may be lost. It must then fetch them from its peers before it writes a new one. */
 	readonly needsRecovery: boolean;
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
 	readonly lease: StoredLease | null;
-	/** The trusted keys. */
+	/** The trusted keys and the rejected keys. */
 	readonly known: readonly string[];
-	/** The keys that published a false result. */
 	readonly wrong: readonly string[];
 }
 
 export interface StoredLease {
 	readonly number: number;
+	/** The first exponent of each block. */
 	readonly cells: readonly number[];
 	/** Unix milliseconds. */
 	readonly until: number;
-	/** The start of the range at that time. All small exponents from there on were done. Missing in leases of earlier versions. */
+	/** Where the search range began. It shows that the small, unshared exponents from there up were done. Missing in leases of earlier versions. */
 	readonly from?: number;
 }
 
 // Outputs
 
 export type SharedOutput =
-	| Question
+	| (Question & { readonly id: number })
 	/** Starts a test. Answered by "tested" or "test-failed", unless it is cancelled. The kind is set if the residue is to be compared with another key's. */
 	| { readonly type: "test"; readonly exponent: number; readonly kind?: TestKind }
 	| { readonly type: "cancel"; readonly exponent: number }
-	/** A test of this node has found that 2^exponent - 1 is prime, and no known journal had claimed it. */
+	/** This node has found that 2^exponent - 1 is prime, and knew of no earlier claim. */
 	| { readonly type: "found"; readonly exponent: number }
-	/** Another key had claimed the prime, and this node has confirmed it by a test or by checking a proof. */
+	/** Another node had claimed the prime, and this node has confirmed it by a test or by checking a proof. */
 	| { readonly type: "confirmed"; readonly exponent: number }
-	/** Write-ahead: stored before any later message that depends on it is sent. isDurable: by then it even survives a power failure. */
+	/** Write-ahead: the change is stored before any later message that depends on it is sent. isDurable: by then it must even survive a power failure. */
 	| { readonly type: "store"; readonly change: SearchChange; readonly isDurable: boolean }
 	| { readonly type: "send"; readonly to: readonly Partner[]; readonly payload: SharedPayload }
-	/** Asks for the input "drained" once the link has sent everything that is queued for it. It does not come if the link closes before. */
+	/** Answered by "drained" once the link has sent everything that is queued for it, unless it closes first. */
 	| { readonly type: "await-drain"; readonly link: number }
 	/** The peer on this link sent something with an invalid signature. */
 	| { readonly type: "bad-signature"; readonly link: number }
-	/** The peer on this link sent a batch of a trusted key, which is a reason to keep the link. */
+	/** The peer on this link delivered a batch of a trusted key, which is a reason to keep the link open. */
 	| { readonly type: "credit"; readonly link: number; readonly credit: { readonly kind: "useful" } }
-	/** Stores the next piece of a proof file. Position 0 begins the file again. */
+	/** Stores the next piece of a proof file. Position 0 starts the file afresh. */
 	| { readonly type: "store-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
-	/** The file is complete and is to be checked. "proof-checked" answers it. If the proof is valid, the file stays here for others. */
+	/** Checks a complete proof file. Answered by "proof-checked". A valid file stays on the disk, to be served to others. */
 	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string }
-	/** Deletes an incomplete or invalid file, or this node's own file with that hash if it is not needed any more. */
+	/** Deletes a proof file that is incomplete, invalid or no longer needed. */
 	| { readonly type: "drop-proof"; readonly hash: string }
 	| SharedEventOutput;
 
+/** One transaction of the database. Fields that are left out change nothing. */
 export interface SearchChange {
-	/** Keys whose journals are deleted. This happens before anything else here is stored. */
+	/** Keys whose journals are deleted. This happens before the rest of the change. */
 	readonly dropKeys?: readonly string[] | undefined;
 	readonly batches?: readonly HashedBatch[] | undefined;
 	readonly forks?: readonly Fork[] | undefined;
-	/** All results that are not in a batch yet; replaces the list stored before. */
+	/** All results that are not in a batch yet. Replaces the stored list. */
 	readonly unwritten?: readonly WireRecord[];
-	/** The end of this node's own journal is known again: after the next start the peers need not be asked for it. */
+	/** Clears RestoredSearch.needsRecovery for the next start. */
 	readonly isJournalRecovered?: true;
-	/** This node's own key, if no peer could be asked where its journal ends. The next start creates a new key. */
+	/** This node's own key, if its journal could not be recovered because no peer answered. The next start creates a new key. */
 	readonly givenUpKey?: string;
 	readonly lease?: StoredLease;
-	readonly standing?: { readonly known: readonly string[]; readonly wrong: readonly string[] };
+	/** The trusted keys and the rejected keys. */
+	readonly standing?: Pick<RestoredSearch, "known" | "wrong">;
 }
 
 // Events, for the log and the statistics
 
 interface SharedEvents {
-	/** This node took blocks to work on next. */
+	/** This node took new blocks to work on. */
 	readonly "run-taken": { readonly from: number; readonly to: number; readonly exponents: number };
 	/** A test was cancelled, because another node continues with it or has a result. done: how much of it was complete, from 0 to 1. */
 	readonly "test-given-up": { readonly exponent: number; readonly done: number; readonly why: "leased" | "settled" };
 	readonly "page-written": { readonly seq: number; readonly records: number };
+	/** A batch was fetched and appended to its journal. */
 	readonly "page-taken": {
 		readonly key: string;
 		readonly seq: number;
@@ -259,30 +251,29 @@ interface SharedEvents {
 	};
 	/** A batch was rejected: its signature is invalid, or it does not continue the journal. */
 	readonly "page-refused": { readonly peer: number; readonly key: string; readonly seq: number };
-	/** This node's own journal continues after the last batch that its peers had. */
+	/** This node has fetched its lost journal back from its peers, up to this batch. */
 	readonly "journal-recovered": { readonly seq: number };
-	/** A key is trusted from now on, because enough of its results were confirmed. */
+	/** A key has become trusted. */
 	readonly "key-known": { readonly key: string };
-	/** A key published a false result. It is never trusted again. */
+	/** A key was rejected for this violation. */
 	readonly "key-wrong": { readonly key: string; readonly fault: KeyFault; readonly exponent: number | null };
-	/** A key signed two different batches with the same number. It is never trusted again. */
 	readonly "key-forked": { readonly key: string };
 	readonly "factor-refused": { readonly key: string; readonly exponent: number };
 	readonly "proof-verified": { readonly key: string; readonly exponent: number };
 	readonly "proof-refused": { readonly key: string; readonly exponent: number };
 	readonly disputed: { readonly exponent: number };
-	/** All exponents from --from to --to are done. */
+	/** All exponents of the range are resolved. */
 	readonly "range-settled": { readonly from: number; readonly to: number };
-	/** Another node has used this node's key, so this one writes nothing under it any more. */
+	/** Another node has used this node's key, so this node signs no more batches with it. */
 	readonly "own-journal-forked": { readonly seq: number };
 }
 
 export type SharedEventName = keyof SharedEvents;
+/** A union with one member for each event. */
 export type SharedEventOutput = {
 	readonly [Name in SharedEventName]: { readonly type: "event"; readonly event: Name; readonly facts: SharedEvents[Name] };
 }[SharedEventName];
 
 export function event<Name extends SharedEventName>(name: Name, facts: SharedEvents[Name]): SharedEventOutput {
-	// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- one member of the union for each name
 	return { type: "event", event: name, facts } as SharedEventOutput;
 }

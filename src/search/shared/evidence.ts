@@ -1,35 +1,37 @@
-// Evaluates the records of all keys: which exponents are settled, and which keys are trusted. Residues of an untrusted key settle nothing, but postpone this
-// node's own tests of these exponents for a while, and some of them are tested again (checks.ts). Each method returns what follows for the search.
+// Draws the conclusions from each new test result, whether it comes from this node or from the journal (signed log) of another key. A result is added to
+// the Knowledge and compared with the other results for its exponent. Then:
+// - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test.
+// - The residue of an untrusted key only postpones this node's test (postponed.ts), and may be tested again (checks.ts).
+// - Equal residues confirm each other, which can make a key trusted (trust.ts).
+// - Different residues start a dispute. A key that is shown to be wrong is rejected, and its results no longer count.
+// shared-search.ts calls this class and acts on the Consequences that it returns. Keys are given by the numbers of their journals.
 import type { KeyFault } from "../../common/penalties.ts";
+import { type Batch, recordsOf } from "../batch.ts";
 import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS } from "../limits.ts";
-import { type Batch, recordsOf } from "../batch.ts";
-import { type Proof, proofRecord } from "../payloads.ts";
+import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, saysPrime, toWire } from "../record.ts";
-import { Checks, type Dispute } from "./checks.ts";
+import { Checks, type DisputeKind } from "./checks.ts";
 import { event, type Journal, type PartDependencies, type TestKind } from "./events.ts";
 import { Postponed } from "./postponed.ts";
 import { OWN, Trust } from "./trust.ts";
 
-type Dependencies = Pick<
-	PartDependencies,
-	"atWork" | "emit" | "isFactor" | "journals" | "trustedAtWork" | "options" | "random" | "secondsPerTest"
->;
+type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign">;
 
-/** What follows from new records. Keys are given by their numbers. */
 export class Consequences {
-	readonly settled: number[] = [];
-	/** Exponents for which an untrusted key has a result: no test of them is to start for now. */
+	/** Exponents that need no test any more. */
+	readonly resolved: number[] = [];
+	/** Exponents whose tests should not start for now. */
 	readonly postponed: number[] = [];
-	/** Keys that are trusted from now on. */
+	/** Keys that have become trusted, and keys that were rejected. */
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
-	/** Exponents that this node has proved to give a prime. isFound: nobody had claimed it before. */
+	/** Primes that this node has verified. isFound: nobody had claimed the prime before. */
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
-	/** How many of the results were new here. */
+	/** How many of the results were new to this node. */
 	newResults = 0;
 }
 
@@ -39,7 +41,7 @@ export class Evidence {
 	readonly postponed: Postponed;
 	readonly checks: Checks;
 	readonly #dependencies: Dependencies;
-	/** What has followed since the last answer. */
+	/** Collects the consequences of the current call. */
 	#consequences = new Consequences();
 
 	constructor(dependencies: Dependencies) {
@@ -68,81 +70,80 @@ export class Evidence {
 		return state !== "open" && state !== "disputed";
 	}
 
-	/** The kind of test whose residue can be compared with those of other keys; undefined if there are none. */
+	/** The kind of test that gives a residue comparable with those of other keys; undefined if they have none. */
 	kindToCheck(exponent: number): TestKind | undefined {
-		const kinds = new Set(this.knowledge.records(exponent).flatMap(({ key, kind }) => (key === OWN ? [] : [kind])));
-		return (["LL", "PRP"] as const).find((kind) => kinds.has(kind));
+		const records = this.knowledge.records(exponent).filter(({ key }) => key !== OWN);
+		return (["LL", "PRP"] as const).find((kind) => records.some((record) => record.kind === kind));
 	}
 
-	takeBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
+	/** Adds the results in a batch that was fetched from a peer. */
+	addBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
 		const records = recordsOf(batch);
 		const tests = records.filter((record) => record.kind !== "factor" && record.isByProof !== true);
-		const work = { records: records.length, squarings: tests.reduce((sum, { exponent }) => sum + exponent, 0) };
-		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, ...work }));
-		for (const record of records) if (!this.trust.isRejected(number)) this.#addFrom(now, number, record);
-		return this.#answer();
+		const squarings = tests.reduce((sum, { exponent }) => sum + exponent, 0);
+		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }));
+		for (const record of records) if (!this.trust.isRejected(number)) this.#addFetchedResult(now, number, record);
+		return this.#takeConsequences();
 	}
 
-	/** Takes in results that belong to this node's journal without a new test; there may be many. */
-	takeOwn(now: number, records: readonly ResultRecord[]): Consequences {
-		for (const record of records) this.#addOwn(now, record);
-		return this.#answer();
+	/** Adds results of this node that do not come from a new test, such as imported factors. Does not write them to the journal. */
+	addOwnResults(now: number, records: readonly ResultRecord[]): Consequences {
+		for (const record of records) this.#addOwnResult(now, record);
+		return this.#takeConsequences();
 	}
 
-	/** A test of this node has ended. isAsked: it was made because somebody claims that the exponent gives a prime. */
-	tested(now: number, result: ResultRecord & { readonly proof?: Proof }, isAsked: boolean): Consequences {
+	/** Adds and publishes the result of a test of this node. isPrimeCheck: the test was run because somebody had claimed a prime. */
+	onTested(now: number, result: ResultRecord & { readonly proof?: Proof }, isPrimeCheck: boolean): Consequences {
+		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
 		const isClaimed = this.knowledge.records(exponent).some(({ key, kind, res64 }) => key !== OWN && isResidueOfPrime(kind, res64));
-		const wasTestedHere = this.isTestedHere(exponent);
-		if (this.#addOwn(now, result)) {
-			const { journals, options, secondsPerTest } = this.#dependencies;
-			const nextInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
-			journals.writer.add(now, toWire(result), nextInMs);
-			if (proof !== undefined) journals.writer.add(now, proofRecord({ ...proof, exponent }), nextInMs);
-		} else if (wasTestedHere) this.#relyOnOwn(exponent);
-		if (saysPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isAsked && !isClaimed });
-		return this.#answer();
+		if (this.#addOwnResult(now, result)) {
+			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
+			journals.writer.add(now, toWire(result), nextResultInMs);
+			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
+		} else this.#rejectContradictingKeys(exponent);
+		if (saysPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isPrimeCheck && !isClaimed });
+		return this.#takeConsequences();
 	}
 
-	/** A proof of the residue that this journal claims was checked. proved: the residue that it really proves; null if it is invalid. */
-	proofChecked(now: number, journal: Journal, exponent: number, claimed: string, proved: string | null): Consequences {
-		const isRight = proved === claimed;
-		this.#dependencies.emit(event(isRight ? "proof-verified" : "proof-refused", { key: journal.key, exponent }));
-		if (!isRight) this.#reject(journal.number, "false-proof", exponent);
-		if (proved === null) return this.#answer();
+	/** This node has checked the proof of a PRP test. `claimed` is the residue in the journal; `proved` the real one, or null if the proof is invalid. */
+	onProofChecked(now: number, journal: Journal, exponent: number, claimed: string, proved: string | null): Consequences {
+		this.#dependencies.emit(event(proved === claimed ? "proof-verified" : "proof-refused", { key: journal.key, exponent }));
+		if (proved !== claimed) this.#reject(journal.number, "false-proof", exponent);
+		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
-		if (this.#addOwn(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
-		this.#relyOnOwn(exponent);
+		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
+		this.#rejectContradictingKeys(exponent);
 		if (saysPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
-		return this.#answer();
+		return this.#takeConsequences();
 	}
 
-	/** A key signed two different batches with one number. If it is this node's own, the journals have already stopped writing under it. */
-	forked({ key, number, seq }: Journal): Consequences {
+	/** The key has signed two different batches with the same number. */
+	onFork({ key, number, seq }: Journal): Consequences {
 		this.#dependencies.emit(number === OWN ? event("own-journal-forked", { seq }) : event("key-forked", { key }));
 		this.#reject(number, "two-histories", null);
-		return this.#answer();
+		return this.#takeConsequences();
 	}
 
-	#answer(): Consequences {
+	#takeConsequences(): Consequences {
 		const consequences = this.#consequences;
 		this.#consequences = new Consequences();
 		return consequences;
 	}
 
-	// Records
+	// Results
 
-	/** Adds a result of this node. Returns whether it is new. */
-	#addOwn(now: number, record: ResultRecord): boolean {
+	/** Returns false if this node has obtained the same result before. */
+	#addOwnResult(now: number, record: ResultRecord): boolean {
 		const effect = this.knowledge.add(OWN, record);
-		this.#apply(now, OWN, record.exponent, effect);
+		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
 		this.#consequences.newResults++;
 		return true;
 	}
 
-	/** Adds a record of a journal that this node has fetched. */
-	#addFrom(now: number, key: number, record: ResultRecord): void {
+	/** The key may be this node's own, when it fetches its journal back after losing its database. */
+	#addFetchedResult(now: number, key: number, record: ResultRecord): void {
 		const { exponent } = record;
 		const { emit, isFactor } = this.#dependencies;
 		if (record.kind === "factor" && !isFactor(exponent, record.factor)) {
@@ -151,176 +152,175 @@ export class Evidence {
 		}
 		const effect = this.knowledge.add(key, record);
 		if (effect.type === "first") this.#consequences.newResults++;
-		if (key !== OWN && effect.type !== "duplicate" && effect.type !== "irrelevant") {
-			this.#postpone(now, key, exponent);
-			this.checks.received(now, key, record);
+		if (key !== OWN && (effect.type === "first" || effect.type === "compared")) {
+			this.#postponeIfUntrusted(now, key, exponent);
+			this.checks.onResult(now, key, record);
 		}
-		this.#apply(now, key, exponent, effect);
+		this.#applyEffect(now, key, exponent, effect);
 	}
 
-	/** If the key is untrusted, its result postpones this node's test of the exponent. */
-	#postpone(now: number, key: number, exponent: number): void {
-		if (!this.trust.isUntrusted(key) || this.knowledge.isDecided(exponent)) return;
+	#postponeIfUntrusted(now: number, key: number, exponent: number): void {
+		if (!this.trust.isUntrusted(key) || this.knowledge.hasResult(exponent)) return;
 		this.postponed.add(now, exponent, key, this.knowledge.table.countOf(key));
 		if (this.postponed.has(now, exponent)) this.#consequences.postponed.push(exponent);
 	}
 
-	/** Updates trust and disputes after a new record of the key. */
-	#apply(now: number, key: number, exponent: number, effect: Effect): void {
-		for (const risen of effect.agrees.flatMap((other) => this.trust.agreed(key, other, exponent))) this.#becameTrusted(risen, exponent);
+	/** Updates trust and disputes according to how a new result of the key compares with the earlier ones. */
+	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
+		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
+		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
 		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		const dispute = this.#disputeAbout(key, effect);
-		if (dispute === null) this.checks.settled(exponent);
-		else if (this.checks.disputed(now, exponent, dispute)) this.#dependencies.emit(event("disputed", { exponent }));
-		if (effect.type === "irrelevant" || this.knowledge.isDecided(exponent)) this.#settled(exponent);
+		const dispute = this.#disputeCausedBy(key, effect);
+		if (dispute === null) this.checks.endDispute(exponent);
+		else if (this.checks.addDispute(now, exponent, dispute)) this.#dependencies.emit(event("disputed", { exponent }));
+		if (effect.type === "irrelevant" || this.knowledge.hasResult(exponent)) this.#onResolved(exponent);
 	}
 
-	#disputeAbout(key: number, { agrees, contradicts, wrongKeys }: Effect): Dispute | null {
-		const { trust } = this;
-		const others = contradicts.filter((other) => !trust.isRejected(other));
-		// This node never rejects its own key, so a wrong result of its own has to be left out here.
-		if (others.length === 0 || trust.isRejected(key) || wrongKeys.includes(OWN)) return null;
-		const isOfUntrusted = !trust.isTrusted(key) || !others.some((other) => trust.isTrusted(other));
-		const trusted = [key, ...others, ...agrees].filter((each) => trust.isTrusted(each));
-		return { isOfUntrusted, isOfMany: !isOfUntrusted && trusted.length > 2 };
-	}
-
-	#settled(exponent: number): void {
+	#onResolved(exponent: number): void {
 		this.postponed.delete(exponent);
-		this.#consequences.settled.push(exponent);
+		this.#consequences.resolved.push(exponent);
 	}
 
-	/** This node has checked a proof of the exponent, or tested it twice with the same result: every key with another residue of that kind is wrong. */
-	#relyOnOwn(exponent: number): void {
+	// Disputes
+
+	#disputeCausedBy(key: number, { agrees, contradicts, wrongKeys }: Effect): DisputeKind | null {
+		const { trust } = this;
+		const opponents = contradicts.filter((other) => !trust.isRejected(other));
+		// There is nothing to decide if one side is known to be wrong. This node's own key is never rejected, so it needs a condition of its own.
+		if (opponents.length === 0 || trust.isRejected(key) || wrongKeys.includes(OWN)) return null;
+		if (!trust.isTrusted(key) || !opponents.some((other) => trust.isTrusted(other))) return "untrusted";
+		const trustedCount = [key, ...opponents, ...agrees].filter((other) => trust.isTrusted(other)).length;
+		return trustedCount > 2 ? "many-trusted" : "two-trusted";
+	}
+
+	/** Call this when this node is certain of its residue, from a proof or from two equal tests. Rejects every key with another residue of that kind. */
+	#rejectContradictingKeys(exponent: number): void {
 		const records = this.knowledge.records(exponent);
 		for (const { key, kind, res64 } of records) {
-			const own = records.filter((each) => each.key === OWN && each.kind === kind);
-			if (own.length > 0 && own.every((each) => each.res64 !== res64)) this.#reject(key, "false-residue", exponent);
+			const ownRecords = records.filter((record) => record.key === OWN && record.kind === kind);
+			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64)) this.#reject(key, "false-residue", exponent);
 		}
-		this.checks.settled(exponent);
+		this.checks.endDispute(exponent);
 	}
 
-	/** Queues the disputes that this node has to settle. Rendezvous hashing chooses among the working keys that have not tested the exponent. */
+	/** Of the trusted, working keys that have not tested a disputed exponent, the one with the highest weight for it is responsible (rendezvous hashing). */
 	queueDisputes(now: number): void {
-		const weightOf = (key: number, exponent: number): number => weight(this.#journalOf(key).hashOfKey, exponent);
 		this.checks.queueDisputes(now, (exponent) => {
+			const weightOf = (key: number): number => weight(this.#journalOf(key).keyHash, exponent);
 			const testers = new Set(this.knowledge.records(exponent).map(({ key }) => key));
-			const others = [...this.#dependencies.atWork()].filter((key) => !testers.has(key) && this.trust.isTrusted(key));
-			return !testers.has(OWN) && others.every((key) => weightOf(key, exponent) < weightOf(OWN, exponent));
+			const others = [...this.#dependencies.activeKeys()].filter((key) => !testers.has(key) && this.trust.isTrusted(key));
+			return !testers.has(OWN) && others.every((key) => weightOf(key) < weightOf(OWN));
 		});
 	}
 
-	/** Ends the disputes in which the keys that are not rejected agree. */
-	#endDisputes(): void {
-		for (const exponent of this.checks.disputes) {
+	/** Ends the disputes in which all remaining keys agree, after some keys were rejected or forgotten. */
+	#endObsoleteDisputes(): void {
+		for (const exponent of this.checks.disputedExponents) {
 			const records = this.knowledge.records(exponent).filter(({ key, kind }) => kind !== "factor" && !this.trust.isRejected(key));
-			const isOpen = records.some(({ kind, res64 }) => records.some((other) => other.kind === kind && other.res64 !== res64));
-			if (!isOpen) this.checks.settled(exponent);
+			const hasConflict = records.some((a) => records.some((b) => a.kind === b.kind && a.res64 !== b.res64));
+			if (!hasConflict) this.checks.endDispute(exponent);
 		}
 	}
 
 	// Keys
 
-	/** Its records may show other keys to be wrong. exponent: the one whose result made the key trusted; null after a restart. */
-	#becameTrusted(key: number, exponent: number | null): void {
-		// A key that became trusted just before may have shown this one to be wrong.
+	/** The key's results count from now on, and may show other keys to be wrong. exponent: that of the last confirmation; null during a restart. */
+	#onKeyTrusted(key: number, exponent: number | null): void {
+		// Another key that became trusted in the same step may already have shown this one to be wrong.
 		if (!this.trust.isTrusted(key)) return;
 		const wrongKeys = this.knowledge.setTrusted(key, true);
-		this.#updateJournals([key]);
-		this.checks.trusted(key);
-		// The log already said before a restart that the key is trusted.
+		this.#copyTrustToJournals([key]);
+		this.checks.stopSampling(key);
 		if (exponent !== null) {
 			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
 			this.#consequences.trusted.push(key);
-			for (const each of this.knowledge.table.exponentsOf(key)) if (this.isSettled(each)) this.#settled(each);
+			for (const tested of this.knowledge.table.exponentsOf(key)) if (this.isSettled(tested)) this.#onResolved(tested);
 		}
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 	}
 
-	/** The key loses all trust. exponent: null if the violation is not about one. */
-	#reject(key: number, fault: KeyFault, exponent: number | null): void {
+	/** Rejects the key for good. Keys that were trusted only because of its confirmations become untrusted again. */
+	#reject(key: number, violation: KeyFault, exponent: number | null): void {
 		if (key === OWN || this.trust.isRejected(key)) return;
-		// The key itself, and those that were trusted only because of it.
-		const lost = this.trust.reject(key);
-		for (const each of lost) this.knowledge.setTrusted(each, false);
+		const noLongerTrusted = this.trust.reject(key);
+		for (const other of noLongerTrusted) this.knowledge.setTrusted(other, false);
 		this.knowledge.reject(key);
-		this.#updateJournals([key, ...lost]);
-		this.#ignore(key);
+		this.#copyTrustToJournals([key, ...noLongerTrusted]);
+		this.#cancelChecksAndPostponements(key);
 		this.#consequences.rejected.push(key);
-		this.#endDisputes();
-		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault, exponent }));
+		this.#endObsoleteDisputes();
+		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
 	}
 
-	/** The key's results postpone nothing any more, and no test is made because of them. */
-	#ignore(key: number): void {
+	#cancelChecksAndPostponements(key: number): void {
 		this.checks.forget(key);
-		this.postponed.end(key, this.knowledge.table.exponentsOf(key));
+		this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 	}
 
-	/** Forgets these keys, which must not be trusted, and all their records. */
+	/** Forgets these keys, which must not be trusted, and all their results. */
 	forget(keys: readonly number[]): void {
 		for (const key of keys) {
-			this.#ignore(key);
+			this.#cancelChecksAndPostponements(key);
 			this.trust.forget(key);
 		}
 		this.knowledge.forget(keys);
-		this.#endDisputes();
+		this.#endObsoleteDisputes();
 	}
 
 	#journalOf(key: number): Journal {
 		return this.#dependencies.journals.table.get(key);
 	}
 
-	/** Tells the journals, which store more of a trusted key than of others. */
-	#updateJournals(keys: readonly number[]): void {
+	/** The storage quota of a journal depends on the trust in its key. */
+	#copyTrustToJournals(keys: readonly number[]): void {
 		for (const key of keys) {
-			const [journal, level] = [this.#journalOf(key), this.trust.levelOf(key)];
-			if (level !== journal.trust) this.#dependencies.journals.trust(journal, level);
+			const level = this.trust.levelOf(key);
+			if (level !== this.#journalOf(key).trust) this.#dependencies.journals.setTrust(this.#journalOf(key), level);
 		}
 	}
 
 	// Restarts
 
-	/** Stores which keys are trusted and which are rejected, if that has changed. Called once a second, so that many changes are stored at once. */
-	keepTrust(): void {
+	/** Stores the lists of trusted and rejected keys if they have changed. */
+	storeTrust(): void {
 		const { trust } = this;
 		if (!trust.isDirty) return;
 		trust.isDirty = false;
-		const keysOf = (keys: readonly number[]): string[] => keys.map((key) => this.#journalOf(key).key);
-		const standing = { known: keysOf(trust.trustedKeys), wrong: keysOf(trust.rejectedKeys) };
+		const publicKeys = (keys: readonly number[]): string[] => keys.map((key) => this.#journalOf(key).key);
+		const standing = { known: publicKeys(trust.trustedKeys), wrong: publicKeys(trust.rejectedKeys) };
 		this.#dependencies.emit({ type: "store", change: { standing }, isDurable: false });
 	}
 
-	/** Restores which keys were trusted and which were rejected. */
-	remember(trusted: readonly number[], rejected: readonly number[]): void {
+	restoreTrust(trusted: readonly number[], rejected: readonly number[]): void {
 		for (const key of rejected) {
 			this.trust.reject(key);
 			this.knowledge.reject(key);
 		}
-		this.#updateJournals(rejected);
+		this.#copyTrustToJournals(rejected);
 		this.trustUnchecked(trusted);
 		this.trust.isDirty = false;
 	}
 
-	/** Trusts keys without checking their results: those that were trusted before a restart, and all keys if this node tests nothing. */
+	/** Trusts keys without checking their results: those that were trusted before a restart, and all keys if this node runs no tests. */
 	trustUnchecked(keys: readonly number[]): void {
-		for (const key of keys) if (this.trust.remember(key)) this.knowledge.setTrusted(key, true);
-		this.#updateJournals(keys);
+		for (const key of keys) if (this.trust.trustUnchecked(key)) this.knowledge.setTrusted(key, true);
+		this.#copyTrustToJournals(keys);
 	}
 
-	/** Restores the records, and trusts the keys that they confirm. numbers: this run's numbers of the keys that the records name. */
-	rememberRecords(now: number, records: PackedRecords, numbers: Uint32Array): void {
-		const risen: number[] = [];
-		this.knowledge.addPacked(records, numbers, (...agreed) => risen.push(...this.trust.agreed(...agreed)));
-		for (const key of risen) this.#becameTrusted(key, null);
+	/** Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal indexes in the records to key numbers. */
+	restoreRecords(now: number, records: PackedRecords, keyNumbers: Uint32Array): void {
+		const newlyTrusted: number[] = [];
+		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) => newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)));
+		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;
-		for (let at = 0; at < rows.length; at += PACKED_NUMBERS) {
-			const [key, exponent] = [numbers[rows[at]!]!, rows[at + 1]!];
+		// Each row begins with the journal index, the exponent and the kind.
+		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+			const key = keyNumbers[rows[row]!]!;
 			if (key === NOBODY) continue;
-			this.#postpone(now, key, exponent);
-			if (rows[at + 2] !== FACTOR) this.checks.sample(now, key, exponent);
+			this.#postponeIfUntrusted(now, key, rows[row + 1]!);
+			if (rows[row + 2] !== FACTOR) this.checks.sample(now, key, rows[row + 1]!);
 		}
-		// No test has begun yet, so nothing follows.
-		this.#answer();
+		// No test has started yet, so the consequences can be discarded.
+		this.#takeConsequences();
 	}
 }

@@ -1,130 +1,128 @@
-// Decides who is credited with a prime. A node announces a lease of an exponent before it tests it, so every node that is present knows which keys
-// held the exponent when its prime was first announced. A key that only heard of the prime is not among them. These witnesses record what they saw
-// in their signed journals, and nodes that join later go by that.
+// Decides which key is credited with finding a prime. Once a prime is announced, anybody can claim to have found it, so claims alone prove little. But a
+// node leases (publicly reserves) an exponent before testing it. So every node that is online is a witness: it knows which keys held the lease when the
+// prime was first announced. Witnesses publish these keys as a statement in their journals (signed logs), for the nodes that join later.
+// The protocol asks scoreOf() for each key that claims the prime, and credits the one with the highest score.
 import { dropOldest } from "../../common/drop-oldest.ts";
-import { blockOf } from "../blocks.ts";
-import { MIN_SHARED_EXPONENT, LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS } from "../limits.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import { finderRecord, type FinderRecord, FINDERS_NAMED, findersIn, saysPrime, type WireRecord } from "../record.ts";
-import type { Leases } from "./leases.ts";
+import { blockOf } from "../blocks.ts";
+import { LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, saysPrime, type WireRecord } from "../record.ts";
 import type { Journal, PartDependencies } from "./events.ts";
-import { OWN, Trust } from "./trust.ts";
+import type { Leases } from "./leases.ts";
+import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "hasListened" | "journals"> {
+interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals"> {
 	readonly trust: Pick<Trust, "isTrusted" | "trustedKeys">;
 	readonly leases: Pick<Leases, "holders" | "reserves">;
 }
 
-/** Claimed primes for which the leaseholders are remembered. The bound is needed because anybody can claim false primes. */
-const PRIMES_REMEMBERED = 4_096;
-/** Statements about finders kept of each key, those of the highest primes: only the largest prime can change its finder later. */
-const STATEMENTS_EACH = 4;
-/** What a key's own word adds to its score: less than any witness, and less if the key is not trusted. */
-const OWN_WORD = { trusted: 1 / 2, untrusted: 1 / 4 };
+/** A limit is needed because anybody can claim false primes. */
+const MAX_OBSERVATIONS = 4_096;
+/** Only each key's statements about the highest primes are remembered, because only the largest prime can still get another finder. */
+const MAX_STATEMENTS_PER_KEY = 4;
+/** The points for a statement in which a key names itself. They are less than any witness gives, so they only break ties. */
+const SELF_CLAIM_POINTS = { trusted: 1 / 2, untrusted: 1 / 4 };
 
-/** The keys that held an exponent when its prime was first announced here. */
+/** What this node saw when a prime was first announced to it. */
 interface Observation {
-	/** Empty if this node was not there. */
+	/** The keys that held a lease on the exponent, the most likely finder first. */
 	readonly keys: readonly string[];
-	/** Whether this node had surely received all leases. If not, the observation is used only until a trusted key's journal says what that key saw. */
-	readonly isSure: boolean;
+	/** Whether this node had been online long enough to know all leases. If not, the observation counts only while there is no other witness. */
+	readonly isReliable: boolean;
 }
-
-const NOTHING_SEEN: Observation = { keys: [], isSure: false };
 
 export class Finders {
 	readonly #dependencies: Dependencies;
+	/** By exponent. */
 	readonly #observations = new Map<number, Observation>();
-	/** By the number of each key, what its journal says of the highest primes. */
+	/** The statements in each journal, by the journal's number. */
 	readonly #statements = new Map<number, readonly FinderRecord[]>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Somebody claims that the exponent gives a prime. A key that leases the exponent only after this did not find it. */
+	/** Somebody claims that the exponent gives a prime. At the first claim, notes who holds a lease on it: a key that leases it later did not find it. */
 	claimed(now: number, exponent: number): void {
 		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
-		const keys = this.#hasReceivedLeases(now, LEASE_PROPAGATION_MS) ? this.#holders(now, exponent) : [];
-		this.#observe(exponent, { keys, isSure: this.#hasReceivedLeases(now, MIN_LEASE_SECONDS * 1_000) });
+		const { journals, hasBeenOnline } = this.#dependencies;
+		const hasPartners = journals.partners.active().length > 0;
+		const keys = hasPartners && hasBeenOnline(now, LEASE_PROPAGATION_MS) ? this.#leaseHolders(now, exponent) : [];
+		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
 	}
 
 	/**
-	 * The score of a key that claims to have found this prime; the highest is credited. This node and each trusted key add to the score of the keys that
-	 * they saw holding the exponent, most for the first one named. A trusted key's last place is worth more than an untrusted key's first, because a node
-	 * that tests nothing can lease an exponent too. A key's word about itself decides only where there is no witness.
+	 * The evidence that this key found the prime. Each witness gives 12 points to the first key that it names, 11 to the second, and so on. An untrusted key
+	 * gets 6 points less, so it ranks below every trusted one: a node that runs no tests can lease exponents too.
 	 */
 	scoreOf(exponent: number, key: string): number {
 		const { journals, trust } = this.#dependencies;
 		const number = journals.table.find(key)?.number;
 		const isTrusted = number !== undefined && trust.isTrusted(number);
-		const most = isTrusted ? 2 * FINDERS_NAMED : FINDERS_NAMED;
-		const named = trust.trustedKeys.filter((witness) => witness !== number).map((witness) => this.#namedBy(witness, exponent));
-		const witnesses = named.filter((keys) => keys.length > 0);
-		if (number !== OWN && !journals.isKeySpent) {
-			const { keys, isSure } = this.#observations.get(exponent) ?? NOTHING_SEEN;
-			// After a restart only the journal remembers what was seen.
-			witnesses.push(keys.length > 0 && (isSure || witnesses.length === 0) ? keys : this.#namedBy(OWN, exponent));
-		}
-		const claimsIt = number !== undefined && this.#namedBy(number, exponent)[0] === key;
-		const ownWord = claimsIt ? OWN_WORD[isTrusted ? "trusted" : "untrusted"] : 0;
-		return witnesses.reduce((sum, keys) => sum + (keys.includes(key) ? most - keys.indexOf(key) : 0), ownWord);
+		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
+		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
+		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;
+		for (const keys of this.#testimonies(exponent, number)) if (keys.includes(key)) score += firstPlacePoints - keys.indexOf(key);
+		return score;
 	}
 
-	/** Reads what a batch of another key's journal says of primes and their finders. */
-	read(now: number, journal: Journal, batch: Batch): void {
+	/** The keys that each witness names. The witnesses are this node and the keys that it trusts, except the claimant itself. */
+	#testimonies(exponent: number, claimant: number | undefined): (readonly string[])[] {
+		const { journals, trust } = this.#dependencies;
+		const witnesses = trust.trustedKeys.filter((witness) => witness !== claimant);
+		const testimonies = witnesses.map((witness) => this.#keysNamedBy(witness, exponent)).filter((keys) => keys.length > 0);
+		if (claimant === OWN || journals.isKeySpent) return testimonies;
+		const seen = this.#observations.get(exponent);
+		const isUsable = seen !== undefined && seen.keys.length > 0 && (seen.isReliable || testimonies.length === 0);
+		// Observations are lost in a restart, but the statement in this node's journal is not.
+		return [...testimonies, isUsable ? seen.keys : this.#keysNamedBy(OWN, exponent)];
+	}
+
+	/** Reads the claims of primes and the statements about finders in a batch of a journal. */
+	onBatch(now: number, journal: Journal, batch: Batch): void {
 		for (const { exponent } of recordsOf(batch).filter(saysPrime)) this.claimed(now, exponent);
-		for (const record of batch.records) {
-			const statement = findersIn(record);
-			if (statement !== null) this.addStatement(journal.number, statement);
-		}
+		for (const statement of batch.records.map(findersIn)) if (statement !== null) this.addStatement(journal.number, statement);
 	}
 
 	addStatement(number: number, statement: FinderRecord): void {
 		const others = (this.#statements.get(number) ?? []).filter(({ exponent }) => exponent !== statement.exponent);
-		const statements = [...others, statement].sort((one, other) => other.exponent - one.exponent);
-		this.#statements.set(number, statements.slice(0, STATEMENTS_EACH));
+		const highestFirst = [...others, statement].sort((a, b) => b.exponent - a.exponent);
+		this.#statements.set(number, highestFirst.slice(0, MAX_STATEMENTS_PER_KEY));
 	}
 
-	/**
-	 * A test of this node proved the prime. isFound: nobody had claimed it before, so this node is the finder. Returns the records about the finder to be
-	 * written into this node's journal; none if it cannot be sure who held the exponent.
-	 */
-	proved(exponent: number, isFound: boolean): WireRecord[] {
-		if (isFound && !this.#observations.has(exponent))
-			this.#observe(exponent, { keys: [this.#dependencies.journals.table.own.key], isSure: true });
-		const { keys, isSure } = this.#observations.get(exponent) ?? NOTHING_SEEN;
-		if (!isSure || keys.length === 0) return [];
-		this.addStatement(OWN, { exponent, keys });
-		return [finderRecord({ exponent, keys })];
+	/** This node has verified a prime, or found it itself. Returns the statement to write to its journal; null if it is not a reliable witness. */
+	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
+		const ownKey = this.#dependencies.journals.table.own.key;
+		if (isFoundHere && !this.#observations.has(exponent)) this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
+		const seen = this.#observations.get(exponent);
+		if (seen === undefined || !seen.isReliable || seen.keys.length === 0) return null;
+		const statement = { exponent, keys: seen.keys };
+		this.addStatement(OWN, statement);
+		return findersToWire(statement);
 	}
 
 	forget(number: number): void {
 		this.#statements.delete(number);
 	}
 
-	#observe(exponent: number, observation: Observation): void {
+	#addObservation(exponent: number, observation: Observation): void {
 		this.#observations.set(exponent, observation);
-		dropOldest(this.#observations, PRIMES_REMEMBERED);
+		dropOldest(this.#observations, MAX_OBSERVATIONS);
 	}
 
-	/** Whether this node has partners and has listened for this long without a pause. */
-	#hasReceivedLeases(now: number, forMs: number): boolean {
-		return this.#dependencies.journals.partners.active().length > 0 && this.#dependencies.hasListened(now, forMs);
-	}
-
-	/** The other keys that lease the exponent: first those that may keep it from this node, then the earliest. Trusted keys are preferred. */
-	#holders(now: number, exponent: number): string[] {
+	/** The other keys that lease the exponent: first those whose lease this node respects, then the rest, each earliest first. */
+	#leaseHolders(now: number, exponent: number): string[] {
 		const { journals, leases, trust } = this.#dependencies;
-		const { start } = blockOf(exponent);
-		const reserves = (key: number): number => Number(leases.reserves(now, key, start));
-		const holders = leases.holders(start).toSorted((one, other) => reserves(other) - reserves(one));
-		const named = [...new Set([...holders.filter((key) => trust.isTrusted(key)), ...holders])].slice(0, FINDERS_NAMED);
-		return holders.filter((key) => named.includes(key)).map((key) => journals.table.get(key).key);
+		const block = blockOf(exponent).start;
+		const isRespected = (key: number): boolean => leases.reserves(now, key, block);
+		const holders = leases.holders(block).toSorted((a, b) => Number(isRespected(b)) - Number(isRespected(a)));
+		// If there are too many for a statement, untrusted keys are left out first.
+		const selected = [...new Set([...holders.filter((key) => trust.isTrusted(key)), ...holders])].slice(0, MAX_FINDERS);
+		return holders.filter((key) => selected.includes(key)).map((key) => journals.table.get(key).key);
 	}
 
-	/** The keys that this one's journal names as holders of the exponent. Other nodes disregard a spent key, so this node disregards its own, too. */
-	#namedBy(number: number, exponent: number): readonly string[] {
+	/** The keys in a journal's statement about the exponent. If this node can no longer use its key, it ignores its own statements. */
+	#keysNamedBy(number: number, exponent: number): readonly string[] {
 		if (number === OWN && this.#dependencies.journals.isKeySpent) return [];
 		return this.#statements.get(number)?.find((statement) => statement.exponent === exponent)?.keys ?? [];
 	}

@@ -1,6 +1,7 @@
-// Finds the lowest blocks (blocks of neighbouring exponents) that nobody else works on, and chooses those that this node takes next. Untrusted keys can
-// reserve only a part of the blocks, and nobody can reserve a block forever. If nothing else is left, this node also takes blocks that others have held for
-// long without a result.
+// Helps the scheduler choose work. Exponents are tested in blocks, and a node reserves blocks by announcing a lease. FreeBlocks finds the window: the lowest
+// blocks that need tests and that nobody else has reserved. chooseBlocks() then picks some of them.
+// Leases cost nothing, so they must not be able to stall the search: untrusted keys together can reserve only part of the window, and every reservation
+// times out. It times out sooner in the endgame, when no other block of a finite range is left. A block is identified by its first exponent.
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { MIN_LEASE_SECONDS } from "../limits.ts";
@@ -8,142 +9,135 @@ import type { PartDependencies } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
-import { LAST_POSTPONED_MS } from "./postponed.ts";
+import { ENDGAME_POSTPONE_MS } from "./postponed.ts";
 
 interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "options" | "secondsPerTest"> {
 	readonly evidence: Evidence;
 	readonly leases: Leases;
 	readonly own: OwnBlocks;
-	/** Whether this node has just given up its test there to a key that holds the block. */
-	readonly isGivenAway: (block: number) => boolean;
+	/** Whether this node has just cancelled a running test in the block to leave it to another key. */
+	readonly wasYielded: (block: number) => boolean;
 }
 
-/** Untrusted keys can together keep this part of the wanted blocks from this node. Otherwise thousands of new keys could lease every block. */
-const WINDOW_FOR_UNTRUSTED = 1 / 2;
-/** A block that others hold without a result is free after this time plus the time of this many tests, whichever key holds it now ... */
-const HELD_MS = 10 * MIN_LEASE_SECONDS * 1_000;
-const HELD_TESTS = 100;
-/** ... and, if nothing else is left, after this shorter time, which is enough for a node with a twentieth of this one's speed. */
-const LAST_HELD_MS = 2 * MIN_LEASE_SECONDS * 1_000;
-const LAST_HELD_TESTS = 25;
+/** Untrusted keys together can reserve this fraction of the window's size. Otherwise thousands of new keys could lease every block. */
+const MAX_UNTRUSTED_FRACTION = 1 / 2;
+
+/** How long other keys can reserve a block without finishing it: a fixed time plus the time of a number of tests on this node. */
+const TIMEOUTS = {
+	normal: { ms: 10 * MIN_LEASE_SECONDS * 1_000, tests: 100 },
+	/** Still enough for a node with a twentieth of this node's speed. */
+	endgame: { ms: 2 * MIN_LEASE_SECONDS * 1_000, tests: 25 },
+	/** Even an untrusted key gets a moment, because it may soon be trusted. */
+	endgameUntrusted: { ms: ENDGAME_POSTPONE_MS, tests: 0 },
+};
+type Timeout = keyof typeof TIMEOUTS;
 
 export interface FreeBlock extends OpenBlock {
-	/** How long it has been free, in leases; null if untrusted keys hold it. */
-	readonly leasesFree: number | null;
+	/** How long the block has been free, in multiples of MIN_LEASE_SECONDS; null if untrusted keys lease it beyond their share. */
+	readonly age: number | null;
 }
 
 export class FreeBlocks {
 	readonly #dependencies: Dependencies;
-	/** Since when each free block has been free, as of the latest search. */
+	/** When find() first saw each block free. */
 	#freeSince = new Map<number, number>();
-	/** Since when others have held each open block, as of the latest search. */
-	readonly #heldSince = new Map<number, number>();
+	/** When find() first saw each block reserved. Releasing the block or passing it to another key does not reset the time. */
+	readonly #reservedSince = new Map<number, number>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** The lowest blocks that this node may take. */
+	/** Returns the lowest blocks that this node may take, at most `limit`. */
 	find(now: number, limit: number): FreeBlock[] {
 		const { evidence, isListedComposite, options, own } = this.#dependencies;
 		const { knowledge, postponed, trust } = evidence;
 		const visited = new Set<number>();
-		/** Blocks that this node may take although untrusted keys hold them. */
+		let untrustedCount = 0;
+		/** The blocks that untrusted keys lease beyond their share. */
 		const contested = new Set<number>();
-		let heldByUntrusted = 0;
-		const isHeld = (block: number): boolean => {
+		const isTaken = (block: number): boolean => {
 			visited.add(block);
-			const keys = this.#holders(now, block, HELD_MS, HELD_TESTS);
+			const keys = this.#holders(now, block, "normal");
 			if (own.has(block) || keys.some((key) => trust.isTrusted(key))) return true;
 			if (keys.length === 0) return false;
-			if (heldByUntrusted >= limit * WINDOW_FOR_UNTRUSTED) {
-				contested.add(block);
-				return false;
-			}
-			heldByUntrusted++;
-			return true;
+			const isWithinShare = untrustedCount < limit * MAX_UNTRUSTED_FRACTION;
+			if (isWithinShare) untrustedCount++;
+			else contested.add(block);
+			return isWithinShare;
 		};
-		// Exponents for which untrusted keys have a result, or that imported lists call composite, are left out.
-		let blocks = knowledge.openBlocks(limit, isHeld, (exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent));
+		// Exponents that an untrusted key has tested, or that an imported list calls composite, are left for later.
+		let blocks = knowledge.openBlocks(limit, isTaken, (exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent));
 		if (blocks.length === 0 && options.to !== null) {
-			// Near the end of a range no free blocks are left.
-			const isHeldAtEnd = (block: number): boolean => own.has(block) || this.#isHeldAtEnd(now, block);
-			blocks = knowledge.openBlocks(limit, isHeldAtEnd, (exponent) => postponed.hasAtEnd(now, exponent));
+			const isTakenInEndgame = (block: number): boolean => own.has(block) || this.#isReservedInEndgame(now, block);
+			blocks = knowledge.openBlocks(limit, isTakenInEndgame, (exponent) => postponed.hasInEndgame(now, exponent));
 		}
-		for (const block of this.#heldSince.keys()) if (!visited.has(block)) this.#heldSince.delete(block);
+		for (const block of this.#reservedSince.keys()) if (!visited.has(block)) this.#reservedSince.delete(block);
 		const free = blocks.filter(({ start }) => !contested.has(start));
 		this.#freeSince = new Map(free.map(({ start }) => [start, this.#freeSince.get(start) ?? now]));
 		return blocks.map((block) => {
 			const since = this.#freeSince.get(block.start);
-			return { ...block, leasesFree: since === undefined ? null : (now - since) / (MIN_LEASE_SECONDS * 1_000) };
+			return { ...block, age: since === undefined ? null : (now - since) / (MIN_LEASE_SECONDS * 1_000) };
 		});
 	}
 
-	/** The other keys that reserve the block; none if it has been held for longer than this time and the time of this many tests. */
-	#holders(now: number, block: number, ms: number, tests: number): readonly number[] {
+	/** The other keys that reserve the block; none if its reservation has timed out. */
+	#holders(now: number, block: number, timeout: Timeout): readonly number[] {
 		const keys = this.#dependencies.leases.reservedBy(now, block);
-		// The time continues while the block is open, even if its holder releases it for a moment.
-		if (keys.length > 0 && !this.#heldSince.has(block)) this.#heldSince.set(block, now);
-		return this.#isHeldFor(now, block, ms, tests) ? [] : keys;
+		if (keys.length > 0 && !this.#reservedSince.has(block)) this.#reservedSince.set(block, now);
+		return this.hasTimedOut(now, block, timeout) ? [] : keys;
 	}
 
-	/** Whether others keep the block from this node although nothing else is left to test. */
-	#isHeldAtEnd(now: number, block: number): boolean {
-		const { evidence, isGivenAway } = this.#dependencies;
-		// An untrusted key may keep it for a moment, because it may soon be trusted.
-		if (this.#holders(now, block, LAST_POSTPONED_MS, 0).length > 0) return true;
-		const keys = this.#holders(now, block, LAST_HELD_MS, LAST_HELD_TESTS);
-		return isGivenAway(block) ? keys.length > 0 : keys.some((key) => evidence.trust.isTrusted(key));
+	#isReservedInEndgame(now: number, block: number): boolean {
+		const { evidence, wasYielded } = this.#dependencies;
+		if (this.#holders(now, block, "endgameUntrusted").length > 0) return true;
+		// A block that this node has just yielded is left to its holder for the longer time, even if that key is untrusted.
+		return this.#holders(now, block, "endgame").some((key) => wasYielded(block) || evidence.trust.isTrusted(key));
 	}
 
-	/** Whether others have held the block for too long, so that this node no longer gives it up to them. */
-	isOverdue(now: number, block: number): boolean {
-		return this.#isHeldFor(now, block, HELD_MS, HELD_TESTS);
-	}
-
-	#isHeldFor(now: number, block: number, ms: number, tests: number): boolean {
-		const since = this.#heldSince.get(block) ?? now;
-		return now - since > ms + tests * this.#dependencies.secondsPerTest(block) * 1_000;
+	hasTimedOut(now: number, block: number, timeout: Timeout): boolean {
+		const { ms, tests } = TIMEOUTS[timeout];
+		return now - (this.#reservedSince.get(block) ?? now) > ms + tests * this.#dependencies.secondsPerTest(block) * 1_000;
 	}
 }
 
 interface Choice {
 	readonly keyHash: number;
-	/** Seconds of work wanted. */
+	/** How much work to choose. */
 	readonly seconds: number;
-	/** Blocks at most. */
-	readonly blocks: number;
+	readonly maxBlocks: number;
 	readonly secondsPerTest: (exponent: number) => number;
 }
 
-/** Added to the score of a block that an untrusted key holds, so that it comes after all free blocks. */
-const HELD_BY_UNTRUSTED = -2;
+// The score of a block is its rendezvous weight, from 0 to 1, plus these bonuses.
 
-/** What the lowest place in the window adds to a score. The weight adds up to 1; if the place added as much, all nodes would choose the few lowest blocks. */
-const WEIGHT_OF_PLACE = 1 / 4;
-/** What each lease time for which the block was free adds: after a third of one it outweighs the lowest place and the highest weight together. */
-const WEIGHT_OF_A_LEASE = 4;
+/** For the lowest block; it falls to 0 across the window. If it were as large as the weight, all nodes would choose the same few blocks. */
+const POSITION_BONUS = 1 / 4;
+/** Per unit of age. At an age of 1/3 it outweighs everything else, so no block is left behind. */
+const AGE_BONUS = 4;
+/** Replaces the age bonus if untrusted keys lease the block, which then ranks below all free ones. */
+const CONTESTED_BONUS = -2;
 
 /**
- * Chooses the blocks to take, ascending; at least one if the window has any. By rendezvous hashing each key prefers other blocks, so that nodes that choose
- * at the same time rarely choose the same. Lower blocks are preferred a little, and blocks that have been free for long before all others.
+ * Chooses the blocks with the highest scores, at least one, and returns them in ascending order. The weights differ from key to key (rendezvous hashing),
+ * so nodes that choose at the same time rarely choose the same blocks.
  */
-export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, blocks: cells, secondsPerTest }: Choice): OpenBlock[] {
-	const scored = window.map((block, place) => {
-		const age = block.leasesFree === null ? HELD_BY_UNTRUSTED : WEIGHT_OF_A_LEASE * block.leasesFree;
-		return { block, score: weight(keyHash, block.start) + WEIGHT_OF_PLACE * (1 - place / window.length) + age };
+export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, maxBlocks, secondsPerTest }: Choice): OpenBlock[] {
+	const scored = window.map((block, index) => {
+		const ageBonus = block.age === null ? CONTESTED_BONUS : AGE_BONUS * block.age;
+		return { block, score: weight(keyHash, block.start) + POSITION_BONUS * (1 - index / window.length) + ageBonus };
 	});
 	const chosen: OpenBlock[] = [];
-	let sum = 0;
-	for (const { block } of scored.sort((one, other) => other.score - one.score)) {
-		if (chosen.length > 0 && (sum >= seconds || chosen.length >= cells)) break;
+	let chosenSeconds = 0;
+	for (const { block } of scored.sort((a, b) => b.score - a.score)) {
 		chosen.push(block);
-		sum += secondsOf(block, secondsPerTest);
+		chosenSeconds += secondsOf(block, secondsPerTest);
+		if (chosenSeconds >= seconds || chosen.length >= maxBlocks) break;
 	}
 	return chosen.sort((a, b) => a.start - b.start);
 }
 
-/** The average work of a block of the window; above 0. */
+/** The average work in a block, at least a millisecond. */
 export function secondsPerBlock(window: readonly OpenBlock[], secondsPerTest: (exponent: number) => number): number {
 	return Math.max(1e-3, window.reduce((sum, block) => sum + secondsOf(block, secondsPerTest), 0) / window.length);
 }

@@ -1,90 +1,85 @@
-// The leases of other nodes. A lease reserves blocks (blocks of neighbouring exponents) for a key for a limited time.
-// Leases cost nothing, so a key can reserve only as many blocks as this node itself takes at a time, and two more for each result that it has delivered
-// recently.
-import { MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, BATCH_INTERVAL_MS, WORK_PER_LEASE_MS, EVICTION_FRACTION } from "../limits.ts";
+// The leases of other nodes. With a lease, a key announces that it is testing certain blocks of neighbouring exponents, so that others choose different ones.
+// Leases cost nothing, so a key could lease many blocks and never test them. Therefore this node respects only the lowest blocks of each lease, up to a
+// quota: a base quota, plus two blocks for each result that the key has delivered recently. A key "holds" all blocks in its lease, but "reserves" only
+// those within its quota. Keys are given by the numbers of their journals, and blocks by their first exponents.
+import { BATCH_INTERVAL_MS, EVICTION_FRACTION, MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 
-/** The most keys whose latest lease is remembered. */
-const LEASES = 4_096;
-/** A key that has just begun may reserve at least this many blocks, until its first result can have arrived. */
-const FIRST_BLOCKS = 8;
-/** Where one test takes longer than WORK_PER_LEASE_MS, a key may reserve this many blocks: one for each worker of a large machine. */
-const FIRST_LONG_BLOCKS = 16;
-/** A key that has held blocks for long may reserve only this many, and more only for the results that it has delivered recently. */
-const IDLE_BLOCKS = 2;
-/** Recently means: within the time of a lease and of this many tests. In that time a node with a twentieth of this one's speed delivers something. */
-const DELIVERED_TESTS = 25;
-/** Results of one key that are remembered: these allow it to hold all blocks of a lease. */
-const RESULTS_EACH = MAX_BLOCKS_PER_LEASE / 2;
+const MAX_KEYS = 4_096;
+/** The base quota of a new key is the number of tests that one worker here runs in WORK_PER_LEASE_MS, but at least this until its results are due. */
+const MIN_INITIAL_QUOTA = 8;
+/** The base quota of a new key if a single test takes longer than WORK_PER_LEASE_MS: one block for each worker of a large machine. */
+const LONG_TEST_QUOTA = 16;
+/** The base quota of a key that is no longer new, and so has had time to deliver results. */
+const ESTABLISHED_QUOTA = 2;
+/** "Recent" and "new" mean within MIN_LEASE_SECONDS plus the time of this many tests. That suffices for a node with a twentieth of this node's speed. */
+const RECENT_TESTS = 25;
+/** This many results earn the quota for a full lease. */
+const MAX_COUNTED_RESULTS = MAX_BLOCKS_PER_LEASE / 2;
 
-interface Held {
+interface Holder {
 	readonly key: number;
-	/** Its latest lease, which is sent to new partners; null before the first. */
-	lease: SignedLease | null;
-	/** Empty once the lease has ended. */
+	/** The key's latest lease, which is sent to new peers. */
+	lease: SignedLease;
+	/** The blocks of that lease; empty once it has expired. */
 	blocks: readonly number[];
 	until: number;
-	/** When it first held blocks, or did so again after a long time. */
-	since: number;
-	/** When its latest lease with blocks was received. */
-	receivedAt: number;
-	/** When its latest results were received that were new here. */
-	readonly results: number[];
+	/** When the key began to hold blocks, for the first time or after a long break. */
+	activeSince: number;
+	/** When its latest lease with any blocks arrived. */
+	renewedAt: number;
+	/** When its latest results arrived. */
+	resultTimes: readonly number[];
 }
 
 export class Leases {
 	readonly #secondsPerTest: (exponent: number) => number;
-	readonly #byKey = new Map<number, Held>();
-	/** The keys that hold each block, usually one. */
-	readonly #holders = new Map<number, readonly number[]>();
-	/** Keys that hold blocks now. */
+	readonly #byKey = new Map<number, Holder>();
+	/** The keys that hold each block, usually just one. */
+	readonly #keysByBlock = new Map<number, readonly number[]>();
+	/** The keys that hold any blocks. */
 	readonly active = new Set<number>();
 
 	constructor(secondsPerTest: (exponent: number) => number) {
 		this.#secondsPerTest = secondsPerTest;
 	}
 
-	/** Takes in a lease; false if the key's known lease is as new or newer. */
-	received(now: number, key: number, lease: SignedLease): boolean {
-		const { number, cells, seconds } = lease;
-		let held = this.#byKey.get(key);
-		if (held === undefined) {
-			if (this.#byKey.size >= LEASES) this.#makeRoom();
-			held = { key, lease: null, blocks: [], until: now, since: now, receivedAt: Number.NEGATIVE_INFINITY, results: [] };
-			this.#byKey.set(key, held);
-		}
-		if (number <= (held.lease?.number ?? -1)) return false;
-		for (const block of held.blocks) if (!cells.includes(block)) this.#release(block, key);
-		for (const block of cells) if (!held.blocks.includes(block)) this.#holders.set(block, [...this.holders(block), key]);
-		[held.lease, held.blocks, held.until] = [lease, cells, now + seconds * 1_000];
-		if (cells[0] === undefined) {
-			this.active.delete(key);
-			return true;
-		}
-		if (held.receivedAt < this.#latelySince(now, cells[0])) held.since = now;
-		held.receivedAt = now;
-		this.active.add(key);
+	/** Replaces the key's lease. Returns false, and changes nothing, if the known lease is at least as new. */
+	add(now: number, key: number, lease: SignedLease): boolean {
+		let holder = this.#byKey.get(key);
+		if (holder === undefined) {
+			if (this.#byKey.size >= MAX_KEYS) this.#evictEarliestToExpire();
+			holder = { key, lease, blocks: [], until: now, activeSince: now, renewedAt: Number.NEGATIVE_INFINITY, resultTimes: [] };
+			this.#byKey.set(key, holder);
+		} else if (lease.number <= holder.lease.number) return false;
+		holder.lease = lease;
+		holder.until = now + lease.seconds * 1_000;
+		this.#setBlocks(holder, lease.cells);
+		const [firstBlock] = holder.blocks;
+		if (firstBlock === undefined) return true;
+		if (holder.renewedAt < this.#recentSince(now, firstBlock)) holder.activeSince = now;
+		holder.renewedAt = now;
 		return true;
 	}
 
-	/** The key published this many results that were new here. */
-	delivered(now: number, key: number, results: number): void {
-		const held = this.#byKey.get(key);
-		held?.results.splice(0, held.results.length + results - RESULTS_EACH);
-		for (let left = Math.min(results, RESULTS_EACH); left > 0; left--) held?.results.push(now);
+	/** The key has published this many results that were new to this node. */
+	onResults(now: number, key: number, count: number): void {
+		const holder = this.#byKey.get(key);
+		if (holder !== undefined) holder.resultTimes = [...holder.resultTimes, ...Array<number>(count).fill(now)].slice(-MAX_COUNTED_RESULTS);
 	}
 
-	/** Ends the leases whose time is over. Their numbers are remembered until room is needed. */
+	/** Releases the blocks of expired leases. The leases themselves are remembered, so that a replayed copy is not taken for a new one. */
 	expire(now: number): void {
-		for (const held of this.#byKey.values()) if (now >= held.until) this.#end(held);
+		for (const holder of this.#byKey.values()) if (now >= holder.until) this.#setBlocks(holder, []);
 	}
 
 	forget(key: number): void {
-		this.#end(this.#byKey.get(key));
+		const holder = this.#byKey.get(key);
+		if (holder !== undefined) this.#setBlocks(holder, []);
 		this.#byKey.delete(key);
 	}
 
-	/** The key's latest lease, even if it has ended. */
+	/** The key's latest lease, even if it has expired. */
 	latestOf(key: number): SignedLease | null {
 		return this.#byKey.get(key)?.lease ?? null;
 	}
@@ -93,64 +88,63 @@ export class Leases {
 		return this.#byKey.get(key)?.blocks ?? [];
 	}
 
-	/** The keys that lease the block, the earliest first. */
+	/** The keys that hold the block, the earliest first. */
 	holders(block: number): readonly number[] {
-		return this.#holders.get(block) ?? [];
+		return this.#keysByBlock.get(block) ?? [];
 	}
 
-	/** The keys whose leases reserve the block against this node. */
 	reservedBy(now: number, block: number): readonly number[] {
 		return this.holders(block).filter((key) => this.reserves(now, key, block));
 	}
 
-	/** Whether the key's lease reserves the block against this node. It does so only for its lowest blocks, as many as the key may reserve. */
+	/** Whether the key holds the block within its quota. */
 	reserves(now: number, key: number, block: number): boolean {
-		const held = this.#byKey.get(key);
-		const place = held?.blocks.indexOf(block) ?? -1;
-		return held !== undefined && place >= 0 && place < this.#reservable(now, held, block);
+		const index = this.blocksOf(key).indexOf(block);
+		return index >= 0 && index < this.#quota(now, this.#byKey.get(key)!, block);
 	}
 
 	get blockCount(): number {
-		return this.#holders.size;
+		return this.#keysByBlock.size;
 	}
 
-	held(): Held[] {
-		return [...this.#byKey.values()].filter(({ blocks: cells }) => cells.length > 0);
+	held(): Holder[] {
+		return [...this.#byKey.values()].filter(({ blocks }) => blocks.length > 0);
 	}
 
-	/** How many blocks the key may reserve against this node. block: for the length of a test there. */
-	#reservable(now: number, { since, results }: Held, block: number): number {
-		const lately = this.#latelySince(now, block);
-		const delivered = 2 * results.filter((at) => at >= lately).length;
-		if (since < lately) return IDLE_BLOCKS + delivered;
-		const testMs = 1_000 * this.#secondsPerTest(block);
-		if (testMs >= WORK_PER_LEASE_MS) return FIRST_LONG_BLOCKS + delivered;
-		// A node that needs more blocks than this one is faster, and delivers its first results soon.
-		const run = Math.ceil(WORK_PER_LEASE_MS / testMs);
-		return (now - since < 2 * BATCH_INTERVAL_MS + testMs ? Math.max(run, FIRST_BLOCKS) : run) + delivered;
+	/** The quota depends on how long a test near this exponent takes. */
+	#quota(now: number, { activeSince, resultTimes }: Holder, exponent: number): number {
+		const recentSince = this.#recentSince(now, exponent);
+		const earned = 2 * resultTimes.filter((time) => time >= recentSince).length;
+		if (activeSince < recentSince) return ESTABLISHED_QUOTA + earned;
+		const testMs = 1_000 * this.#secondsPerTest(exponent);
+		if (testMs >= WORK_PER_LEASE_MS) return LONG_TEST_QUOTA + earned;
+		// A node that needs more blocks than this one is faster, and soon earns them with its results.
+		const base = Math.ceil(WORK_PER_LEASE_MS / testMs);
+		const areResultsDue = now - activeSince >= 2 * BATCH_INTERVAL_MS + testMs;
+		return (areResultsDue ? base : Math.max(base, MIN_INITIAL_QUOTA)) + earned;
 	}
 
-	/** Since this time a working node should have delivered something. */
-	#latelySince(now: number, block: number): number {
-		return now - 1_000 * (MIN_LEASE_SECONDS + DELIVERED_TESTS * this.#secondsPerTest(block));
+	#recentSince(now: number, exponent: number): number {
+		return now - 1_000 * (MIN_LEASE_SECONDS + RECENT_TESTS * this.#secondsPerTest(exponent));
 	}
 
-	#end(held: Held | undefined): void {
-		if (held === undefined) return;
-		for (const block of held.blocks) this.#release(block, held.key);
-		held.blocks = [];
-		this.active.delete(held.key);
+	/** Updates both indexes too. For a block that the key continues to hold, it keeps its position among the holders. */
+	#setBlocks(holder: Holder, blocks: readonly number[]): void {
+		const { key } = holder;
+		for (const block of holder.blocks) {
+			if (blocks.includes(block)) continue;
+			const others = this.holders(block).filter((other) => other !== key);
+			if (others.length > 0) this.#keysByBlock.set(block, others);
+			else this.#keysByBlock.delete(block);
+		}
+		for (const block of blocks) if (!holder.blocks.includes(block)) this.#keysByBlock.set(block, [...this.holders(block), key]);
+		holder.blocks = blocks;
+		if (blocks.length > 0) this.active.add(key);
+		else this.active.delete(key);
 	}
 
-	#release(block: number, key: number): void {
-		const others = this.holders(block).filter((holder) => holder !== key);
-		if (others.length > 0) this.#holders.set(block, others);
-		else this.#holders.delete(block);
-	}
-
-	/** Forgets the leases that end first. */
-	#makeRoom(): void {
-		const all = [...this.#byKey.values()].sort((one, other) => one.until - other.until);
-		for (const { key } of all.slice(0, EVICTION_FRACTION * LEASES)) this.forget(key);
+	#evictEarliestToExpire(): void {
+		const holders = [...this.#byKey.values()].sort((a, b) => a.until - b.until);
+		for (const { key } of holders.slice(0, EVICTION_FRACTION * MAX_KEYS)) this.forget(key);
 	}
 }

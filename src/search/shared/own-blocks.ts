@@ -1,49 +1,43 @@
-// The blocks (blocks of neighbouring exponents) that this node works on, and the signed lease by which it reserves them. The lease also names the blocks that
-// it has just finished, until others can have the results.
+// The blocks of neighbouring exponents that this node is working on, and its lease: the signed announcement that reserves them for a limited time. A finished
+// block stays in the lease until other nodes have had time to receive its results. A block is identified by its first exponent.
 import { blockOf } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
-import { MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, MAX_LEASE_SECONDS, BATCH_INTERVAL_MS } from "../limits.ts";
+import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
 import { leaseText, type SignedLease } from "../payloads.ts";
 import type { PartDependencies } from "./events.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign"> {
-	/** Sends the new lease to partners. */
+	/** Sends a new lease to peers. */
 	readonly announce: (lease: SignedLease) => void;
 }
 
-/** A lease lasts for this part of its longest test if that is longer, so that nodes with tests of many hours do not send leases every minute. */
-const LEASE_TESTS = 1 / 3;
-/** Within this time after a block was finished, others have received the results. */
-const FINISHED_MS = BATCH_INTERVAL_MS + 10_000;
+/** If tests are long, a lease lasts for this fraction of the longest one, so that a node with tests of many hours need not renew it every minute. */
+const LEASE_FRACTION_OF_TEST = 1 / 3;
+/** Other nodes receive the results of a finished block within this time. */
+const RESULT_PROPAGATION_MS = BATCH_INTERVAL_MS + 10_000;
 
 export class OwnBlocks {
 	readonly #dependencies: Dependencies;
-	/** The exponents of each block that need a test, by the first exponent of the block. */
+	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
-	/** When each block was finished. It stays in the lease for FINISHED_MS. */
 	readonly #finishedAt = new Map<number, number>();
-	/** The latest lease; null while this node does not work. */
+	/** The latest lease; null before the first one, and after the search has stopped. */
 	lease: SignedLease | null = null;
 	/** The number of the latest lease, even if that was before a restart. */
 	leaseNumber = 0;
 	renewedAt = Number.NEGATIVE_INFINITY;
-	/** When the latest lease ends unless it is renewed. */
+	/** When the latest lease expires. */
 	until = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Renews the lease after half of its time. */
-	wake(now: number): void {
-		if (!this.isEmpty && now >= (this.renewedAt + this.until) / 2) this.renew(now);
-	}
-
 	get isEmpty(): boolean {
 		return this.#open.size === 0;
 	}
 
-	/** First exponents of the blocks, ascending. */
+	/** The unfinished blocks, ascending. */
 	get blocks(): number[] {
 		return [...this.#open.keys()].sort((a, b) => a - b);
 	}
@@ -56,65 +50,70 @@ export class OwnBlocks {
 		return [...(this.#open.get(block) ?? [])];
 	}
 
-	take({ start, open }: OpenBlock): void {
+	add({ start, open }: OpenBlock): void {
 		this.#open.set(start, new Set(open));
 	}
 
-	/** The exponent has a result, from this node or another one. */
-	settled(now: number, exponent: number): void {
-		if (this.leaveOut(exponent)) this.#finishedAt.set(blockOf(exponent).start, now);
+	delete(block: number): void {
+		this.#open.delete(block);
 	}
 
-	/** This node does not test the exponent. Returns whether that was the last one of its block, which is given up then. */
-	leaveOut(exponent: number): boolean {
+	/** The exponent has a result, from this node or another one. */
+	onResolved(now: number, exponent: number): void {
+		if (this.removeExponent(exponent)) this.#finishedAt.set(blockOf(exponent).start, now);
+	}
+
+	/** Also removes the exponent's block if nothing is left in it. Returns true in that case. */
+	removeExponent(exponent: number): boolean {
 		const { start } = blockOf(exponent);
 		const open = this.#open.get(start);
-		return open?.delete(exponent) === true && open.size === 0 && this.#open.delete(start);
+		if (open === undefined || !open.delete(exponent) || open.size > 0) return false;
+		return this.#open.delete(start);
 	}
 
-	giveUp(block: number): void {
-		this.#open.delete(block);
+	/** Drops all blocks without announcing it. The lease simply expires. */
+	clear(): void {
+		this.#open.clear();
+		this.lease = null;
 	}
 
 	// The lease
 
-	/** The blocks to lease, ascending: those with work, and as many of the latest finished ones as there is room for. */
-	toLease(now: number): number[] {
-		for (const [block, at] of this.#finishedAt) if (now - at >= FINISHED_MS || this.has(block)) this.#finishedAt.delete(block);
-		const finished = [...this.#finishedAt.keys()].toReversed();
-		return [...this.blocks, ...finished].slice(0, MAX_BLOCKS_PER_LEASE).sort((a, b) => a - b);
+	/** The unfinished blocks, and as many recently finished ones as fit into a lease; ascending. */
+	blocksToLease(now: number): number[] {
+		for (const [block, time] of this.#finishedAt)
+			if (now - time >= RESULT_PROPAGATION_MS || this.has(block)) this.#finishedAt.delete(block);
+		const latestFinishedFirst = [...this.#finishedAt.keys()].toReversed();
+		return [...this.blocks, ...latestFinishedFirst].slice(0, MAX_BLOCKS_PER_LEASE).sort((a, b) => a - b);
 	}
 
-	/** Announces a new lease. Its number is at least the time in milliseconds, and so higher than any from before a restart. */
+	renewIfHalfExpired(now: number): void {
+		if (!this.isEmpty && now >= (this.renewedAt + this.until) / 2) this.renew(now);
+	}
+
+	/** Signs, stores and announces a new lease. Its number is at least the time in milliseconds, so it exceeds the numbers used before a restart. */
 	renew(now: number): void {
 		const { announce, emit, options, secondsPerTest, sign } = this.#dependencies;
 		this.leaseNumber = Math.max(this.leaseNumber + 1, Math.floor(now));
-		const longest = Math.max(0, ...this.blocks.map(secondsPerTest));
-		const seconds = Math.round(Math.min(MAX_LEASE_SECONDS, Math.max(MIN_LEASE_SECONDS, longest * LEASE_TESTS)));
-		const lease = { key: options.key, number: this.leaseNumber, cells: this.toLease(now), seconds };
+		const longestTestSeconds = Math.max(0, ...this.blocks.map(secondsPerTest));
+		const seconds = Math.round(Math.min(MAX_LEASE_SECONDS, Math.max(MIN_LEASE_SECONDS, longestTestSeconds * LEASE_FRACTION_OF_TEST)));
+		const lease = { key: options.key, number: this.leaseNumber, cells: this.blocksToLease(now), seconds };
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
 		this.until = now + seconds * 1_000;
-		const kept = { lease: { number: lease.number, cells: lease.cells, until: this.until, from: options.from } };
-		emit({ type: "store", change: kept, isDurable: false });
+		const stored = { number: lease.number, cells: lease.cells, until: this.until, from: options.from };
+		emit({ type: "store", change: { lease: stored }, isDurable: false });
 		announce(this.lease);
 	}
 
-	/** If no work is left, releases the blocks that need not be leased any more, so that nobody waits for the end of the lease. */
-	release(now: number): void {
-		const leased = this.lease?.cells.length ?? 0;
-		if (this.isEmpty && leased > this.toLease(now).length) this.renew(now);
+	/** If this node has no work left, announces a smaller lease whenever possible, so that nobody has to wait for the old one to expire. */
+	shrinkLeaseIfIdle(now: number): void {
+		if (this.isEmpty && (this.lease?.cells.length ?? 0) > this.blocksToLease(now).length) this.renew(now);
 	}
 
-	/** Releases the finished blocks too: others know that they are settled. */
+	/** At the end of the search, finished blocks are released without waiting. */
 	releaseFinished(now: number): void {
 		this.#finishedAt.clear();
-		this.release(now);
-	}
-
-	/** Gives up all blocks. The lease ends by itself. */
-	rest(): void {
-		this.#open.clear();
-		this.lease = null;
+		this.shrinkLeaseIfIdle(now);
 	}
 }

@@ -1,10 +1,11 @@
-// Decides which proofs of other keys this node fetches and checks. A proof is a file that shows in a small part of the time of a PRP test that the test
-// was done correctly. Nodes take turns, so usually one of them checks each proof. A valid proof counts as a test by this node and decides against all
-// contradicting results. A key with an invalid proof loses all trust.
-import { keyHash, weight } from "../blocks.ts";
-import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS, BATCH_INTERVAL_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
+// Decides which proofs of other keys this node downloads and checks. A proof is a file that shows that a PRP test was done correctly, and checking it takes
+// a small fraction of the time of the test. A key offers a proof by describing the file in its journal (its signed log of results).
+// A job to check a proof starts in two ways. Either it is this node's turn: the nodes take turns for each offer, so that usually only the first has to
+// check it. Or checks.ts wants the exponent tested again, and checking a proof is the cheaper way. evidence.ts draws the conclusions from the verdict.
 import type { Batch } from "../batch.ts";
-import { type NamedProof, type Proof, proofsOf } from "../payloads.ts";
+import { fnv1a, weight } from "../blocks.ts";
+import { BATCH_INTERVAL_MS, MAX_CHECK_FRONTIER_RATIO, MAX_CONCURRENT_PROOFS, MAX_TRUST_CHECK_MS } from "../limits.ts";
+import { type Proof, proofsOf, type PublishedProof } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
 import type { CheckReason } from "./checks.ts";
 import type { Journal, PartDependencies, ProofVerdict } from "./events.ts";
@@ -12,35 +13,35 @@ import type { Consequences, Evidence } from "./evidence.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { OWN } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "atWork" | "emit" | "journals" | "random" | "secondsPerTest"> {
+interface Dependencies extends Pick<PartDependencies, "activeKeys" | "emit" | "journals" | "random" | "secondsPerTest"> {
 	readonly evidence: Evidence;
 }
 
-/** The most proofs that are remembered, of other keys and of this node itself. */
-const PROOFS = 1_024;
-/** The time from one node's turn to the next one's. Most proofs are fetched and checked within it, and then the others need not check them. */
-const PROOF_PATIENCE_MS = 30_000;
-/** At the end of a search a node stays this long after its last proof was made, so that others can fetch it. */
-const PROOF_LINGER_MS = 60_000;
-/** A proof that takes more than a minute to check is checked only if that takes at most this share of the time of the test. */
-const PROOF_CHECK_SHARE = 1 / 32;
-/** How often a node tries to fetch a proof that no partner has. The node that made it may soon be connected again. */
-const MOST_MISSES = 3;
+/** The limit for the offers of other keys, and separately for this node's own proofs. */
+const MAX_PROOFS = 1_024;
+/** The time from one node's turn to the next node's. Most proofs are downloaded and checked within it. */
+const TURN_MS = 30_000;
+/** At the end of a search, a node stays this long after making a proof, so that others can download it. */
+const LINGER_MS = 60_000;
+/** If checking a proof takes longer than MAX_TRUST_CHECK_MS, it may take at most this fraction of the time of the test. */
+const MAX_LONG_CHECK_FRACTION = 1 / 32;
+/** A download that fails is repeated, because the node that made the proof may reconnect. */
+const MAX_DOWNLOAD_ATTEMPTS = 3;
 
-/** A proof that another key has published. It stays here after somebody has checked it, because it may be needed for a dispute or a double check. */
-interface Offer extends NamedProof {
+/** An offer is remembered even after somebody has checked it, because it may be needed for a dispute or a double check. */
+interface Offer extends PublishedProof {
 	readonly journal: Journal;
+	/** The residue that the journal claims. */
 	readonly res64: string;
-	/** When it is this node's turn to check the proof; infinity if that is not necessary for now. */
+	/** When it is this node's turn to check the proof; infinity if that has become unnecessary. */
 	turnAt: number;
-	misses: number;
+	failedDownloads: number;
 }
 
-/** An exponent for which a proof is to be checked here. */
 interface Job {
-	/** Why it is checked; null if it is this node's turn. */
-	readonly reason: CheckReason | null;
-	/** The proof that is being fetched or checked. */
+	/** "turn", or the reason for the repeated test that this job replaces. */
+	readonly reason: CheckReason | "turn";
+	/** The proof that is being downloaded or checked; missing while the job waits. */
 	readonly offer?: Offer;
 }
 
@@ -49,156 +50,151 @@ export class Proofs {
 	readonly fetcher: ProofFetcher;
 	/** At most one for each key and exponent, the oldest first. */
 	readonly #offers = new Set<Offer>();
+	/** By exponent. */
 	readonly #jobs = new Map<number, Job>();
-	/** This node's own proofs that nobody has checked yet, and when they were made. */
-	readonly #own = new Map<number, Proof & { readonly since: number }>();
+	/** This node's own proofs that nobody has checked yet, by exponent. */
+	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
-		this.fetcher = new ProofFetcher(dependencies, (now, exponent) => this.#notFound(now, exponent));
+		this.fetcher = new ProofFetcher(dependencies, (now, exponent) => this.#onDownloadFailed(now, exponent));
 	}
 
-	/** Whether this node will soon check a proof, or others are likely to ask for one of its own. */
+	/** Whether this node should not exit yet: it is about to check a proof, or peers are likely to ask for one of its own. */
 	isBusy(now: number): boolean {
-		if (this.#jobs.size > 0) return true;
-		for (const { turnAt } of this.#offers) if (turnAt <= now + PROOF_PATIENCE_MS) return true;
-		if (this.#dependencies.journals.partners.active().length === 0) return false;
-		for (const { since } of this.#own.values()) if (now < since + PROOF_LINGER_MS) return true;
-		return false;
+		if (this.#jobs.size > 0 || [...this.#offers].some(({ turnAt }) => turnAt <= now + TURN_MS)) return true;
+		const hasPartners = this.#dependencies.journals.partners.active().length > 0;
+		return hasPartners && [...this.#ownProofs.values()].some(({ madeAt }) => now < madeAt + LINGER_MS);
 	}
 
-	/** Remembers the proofs in a batch of another key, and when it is this node's turn to check each. */
-	offered(now: number, journal: Journal, batch: Batch): void {
-		const { evidence } = this.#dependencies;
-		if (journal.number === OWN || evidence.trust.isRejected(journal.number)) return;
+	/** Remembers the proofs that a new batch of a journal offers, and schedules this node's turn for each. */
+	onBatch(now: number, journal: Journal, batch: Batch): void {
+		const { knowledge, trust } = this.#dependencies.evidence;
+		if (journal.number === OWN || trust.isRejected(journal.number)) return;
 		for (const proof of proofsOf(batch)) {
 			const { exponent } = proof;
-			const said = evidence.knowledge.records(exponent).find(({ key, kind }) => key === journal.number && kind === "PRP");
-			if (said === undefined || said.res64 === null || !this.#isWorthIt(proof)) continue;
-			if (this.#offersOf(exponent).some((offer) => offer.journal === journal)) continue;
-			if (this.#offers.size >= PROOFS) this.#makeRoom();
-			// Every node checks the proof of a claimed prime.
-			const place = isResidueOfPrime("PRP", said.res64) ? 0 : this.#place(journal, exponent);
-			const turnAt = now + BATCH_INTERVAL_MS + PROOF_PATIENCE_MS * place;
-			this.#offers.add({ ...proof, journal, res64: said.res64, turnAt, misses: 0 });
+			const res64 = knowledge.records(exponent).find(({ key, kind }) => key === journal.number && kind === "PRP")?.res64 ?? null;
+			if (res64 === null || !this.#isWorthChecking(proof) || this.#offersOf(exponent).some((offer) => offer.journal === journal)) continue;
+			if (this.#offers.size >= MAX_PROOFS) this.#drop(this.#offerToEvict());
+			// Every node checks the proof of a claimed prime, without waiting for others.
+			const turnsBefore = isResidueOfPrime("PRP", res64) ? 0 : this.#countEarlierTurns(journal, exponent);
+			this.#offers.add({ ...proof, journal, res64, turnAt: now + BATCH_INTERVAL_MS + TURN_MS * turnsBefore, failedDownloads: 0 });
 		}
 	}
 
-	/** Forgets the proofs of deleted journals. Their numbers go to other keys, which must not be held responsible for them. */
+	/** Forgets the offers of deleted journals. Other keys will get their numbers, and must not be blamed for these proofs. */
 	forget(journals: readonly Journal[]): void {
 		for (const offer of this.#offers) if (journals.includes(offer.journal)) this.#drop(offer);
 	}
 
-	made(now: number, exponent: number, proof: Proof): void {
-		if (this.#own.size < PROOFS) this.#own.set(exponent, { ...proof, since: now });
+	addOwnProof(now: number, exponent: number, { hash }: Proof): void {
+		if (this.#ownProofs.size < MAX_PROOFS) this.#ownProofs.set(exponent, { hash, madeAt: now });
 	}
 
-	/** Checks a proof of the exponent instead of testing it again. False if there is no proof, or if the test is necessary. */
-	checkInstead(exponent: number, reason: CheckReason): boolean {
-		if (reason === "prime" || this.#best(exponent) === undefined || this.#isSure(exponent)) return false;
+	/** Tries to replace a repeated test by the check of a proof. Returns false if the caller has to run the test. */
+	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
+		if (reason === "prime" || this.#bestOffer(exponent) === undefined || this.#isResolvedHere(exponent)) return false;
 		this.#jobs.set(exponent, { ...this.#jobs.get(exponent), reason });
 		return true;
 	}
 
-	wake(now: number): void {
+	/** Called once a second. */
+	onTick(now: number): void {
 		for (const offer of this.#offers) {
 			if (now < offer.turnAt || this.#jobs.has(offer.exponent)) continue;
-			if (this.#isChecked(offer)) offer.turnAt = Number.POSITIVE_INFINITY;
-			else this.#jobs.set(offer.exponent, { reason: null });
+			if (this.#isTurnUnnecessary(offer)) offer.turnAt = Number.POSITIVE_INFINITY;
+			else this.#jobs.set(offer.exponent, { reason: "turn" });
 		}
-		this.#forgetOwn();
-		this.fetcher.wake(now);
-		this.#begin(now);
+		this.#forgetOwnProofs();
+		this.fetcher.onTick(now);
+		this.#startDownloads(now);
 	}
 
-	/** A proof was checked. Returns what follows; undefined if the result is unknown. */
-	checked(now: number, exponent: number, verdict: ProofVerdict): Consequences | undefined {
-		const { offer, reason } = this.#jobs.get(exponent) ?? {};
-		if (offer === undefined) return undefined;
-		// The partner sent another file than the batch describes. The next partner may have the right one.
-		if (verdict.type === "wrong-file") this.fetcher.askNext(now, exponent);
-		if (verdict.type === "failed") this.#replace(offer, reason ?? "double-check");
-		if (verdict.type === "wrong-file" || verdict.type === "failed") return undefined;
-		if (verdict.type === "holds") this.fetcher.keep(exponent);
-		this.#end(exponent);
-		const res64 = verdict.type === "holds" ? verdict.res64 : null;
-		if (res64 !== offer.res64) this.#drop(offer);
-		return this.#dependencies.evidence.proofChecked(now, offer.journal, exponent, offer.res64, res64);
+	/** Returns nothing if the check has shown nothing about the exponent. */
+	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
+		const job = this.#jobs.get(exponent);
+		if (job?.offer === undefined) return;
+		const { offer, reason } = job;
+		// The peer sent a file with the wrong hash. The next peer may have the right one.
+		if (verdict.type === "wrong-file") return this.fetcher.tryNextPartner(now, exponent);
+		if (verdict.type === "failed") return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
+		const proved = verdict.type === "holds" ? verdict.res64 : null;
+		if (proved !== null) this.fetcher.finish(exponent);
+		this.#endJob(exponent);
+		if (proved !== offer.res64) this.#drop(offer);
+		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
 	}
 
-	/** No partner has the file of the proof that is being fetched. If it was only this node's turn to check it, this node tries again later. */
-	#notFound(now: number, exponent: number): void {
-		const { offer, reason } = this.#jobs.get(exponent)!;
-		if (reason !== null) return this.#replace(offer!, reason);
-		this.#end(exponent);
-		offer!.misses++;
-		offer!.turnAt = now + PROOF_PATIENCE_MS;
-		if (offer!.misses === MOST_MISSES) this.#drop(offer!);
+	#onDownloadFailed(now: number, exponent: number): void {
+		const job = this.#jobs.get(exponent)!;
+		const offer = job.offer!;
+		if (job.reason !== "turn") return this.#fallBack(offer, job.reason);
+		this.#endJob(exponent);
+		offer.failedDownloads++;
+		offer.turnAt = now + TURN_MS;
+		if (offer.failedDownloads === MAX_DOWNLOAD_ATTEMPTS) this.#drop(offer);
 	}
 
-	/** The proof cannot be checked: another one of the exponent is checked, or the exponent is tested. */
-	#replace(offer: Offer, reason: CheckReason): void {
-		const { exponent } = offer;
+	/** The proof cannot be checked. Falls back on another proof of the exponent, or else on a test. */
+	#fallBack(offer: Offer, reason: CheckReason): void {
 		this.#drop(offer);
-		if (!this.checkInstead(exponent, reason)) this.#dependencies.evidence.checks.add(exponent, reason);
+		if (!this.checkInsteadOfTest(offer.exponent, reason)) this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
-	/** Begins to fetch proofs: first those that replace a test, then those for which it is this node's turn. */
-	#begin(now: number): void {
+	/** Starts waiting jobs, first those that replace a test. Ends those that have become unnecessary. */
+	#startDownloads(now: number): void {
 		const waiting = [...this.#jobs].filter(([, job]) => job.offer === undefined);
-		waiting.sort(([, one], [, other]) => Number(one.reason === null) - Number(other.reason === null));
+		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		for (const [exponent, { reason }] of waiting) {
-			const offer = this.#best(exponent);
-			const isNeeded = offer !== undefined && !(reason === null ? this.#isChecked(offer) : this.#isSure(exponent));
-			if (!isNeeded) this.#end(exponent);
-			else if (this.#hasPlace(offer, reason)) {
+			const offer = this.#bestOffer(exponent);
+			if (offer === undefined || (reason === "turn" ? this.#isTurnUnnecessary(offer) : this.#isResolvedHere(exponent))) {
+				this.#endJob(exponent);
+			} else if (this.#hasFreeSlot(offer, reason)) {
 				this.#jobs.set(exponent, { reason, offer });
-				this.fetcher.begin(now, offer);
+				this.fetcher.start(now, offer);
 			}
 		}
 	}
 
-	/** Whether the proof is worth checking. Long checks are made only near the search, and only if they save nearly all of a test. */
-	#isWorthIt(proof: NamedProof): boolean {
+	/** A long check is worthwhile only near the lowest open exponent, and only if it saves nearly the whole test. */
+	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
 		const { knowledge } = this.#dependencies.evidence;
-		if (knowledge.state(proof.exponent) === "factored") return false;
-		const share = 2 ** -proof.power;
-		const checkMs = 1_000 * this.#dependencies.secondsPerTest(proof.exponent) * share;
-		if (checkMs <= MAX_TRUST_CHECK_MS) return true;
-		const isNear = proof.exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
-		return isNear && share <= PROOF_CHECK_SHARE;
+		if (knowledge.state(exponent) === "factored") return false;
+		const fractionOfTest = 2 ** -power;
+		if (1_000 * this.#dependencies.secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS) return true;
+		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
+		return isNear && fractionOfTest <= MAX_LONG_CHECK_FRACTION;
 	}
 
-	/** Whether to fetch the proof now. Only one of each key is fetched at a time. Untrusted keys get half of the places, unless it replaces a test. */
-	#hasPlace({ journal, hash }: Offer, reason: CheckReason | null): boolean {
-		const underWay = [...this.#jobs.values()].flatMap((job) => job.offer ?? []);
-		if (underWay.some((other) => other.journal === journal || other.hash === hash)) return false;
-		const isUntrusted = reason === null && !this.#dependencies.evidence.trust.isTrusted(journal.number);
-		return underWay.length < (isUntrusted ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
+	/** Only one proof of each key is handled at a time. A proof of an untrusted key waits while half of the slots are in use, unless it replaces a test. */
+	#hasFreeSlot({ journal, hash }: Offer, reason: Job["reason"]): boolean {
+		const running = [...this.#jobs.values()].flatMap((job) => job.offer ?? []);
+		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
+		const isLowPriority = reason === "turn" && !this.#dependencies.evidence.trust.isTrusted(journal.number);
+		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 
 	/**
-	 * How many nodes have their turn before this one: the trusted, working keys with a higher weight for this batch and exponent (rendezvous hashing). The
-	 * owner of the batch cannot choose them, because the weights depend on the hash of the batch, and because new keys are not trusted.
+	 * The trusted, working keys take their turns in descending order of a pseudo-random weight (rendezvous hashing). The prover cannot simply put an
+	 * accomplice first, because the weights depend on the hash of the batch, and because new keys are not trusted.
 	 */
-	#place({ number, hash }: Journal, exponent: number): number {
-		const { atWork, evidence, journals } = this.#dependencies;
-		const salt = keyHash(hash);
-		const weightOf = (key: number): number => weight(journals.table.get(key).hashOfKey ^ salt, exponent);
-		const mine = weightOf(OWN);
-		const others = [...atWork()].filter((key) => key !== number && evidence.trust.isTrusted(key));
-		return others.filter((key) => weightOf(key) > mine).length;
+	#countEarlierTurns(prover: Journal, exponent: number): number {
+		const { activeKeys, evidence, journals } = this.#dependencies;
+		const salt = fnv1a(prover.hash);
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash ^ salt, exponent);
+		const others = [...activeKeys()].filter((key) => key !== prover.number && evidence.trust.isTrusted(key));
+		return others.filter((key) => weightOf(key) > weightOf(OWN)).length;
 	}
 
-	/** Whether the proof needs no further check, because somebody has checked it or this node has a better result. */
-	#isChecked({ exponent, res64 }: Offer): boolean {
+	/** Whether this node has a result of its own, a factor is known, or another node has confirmed that the number is composite. */
+	#isTurnUnnecessary({ exponent, res64 }: Offer): boolean {
 		const { evidence } = this.#dependencies;
 		const state = evidence.knowledge.state(exponent);
 		return evidence.isTestedHere(exponent) || state === "factored" || (state === "double-checked" && !isResidueOfPrime("PRP", res64));
 	}
 
-	/** Whether this node has a result of its own that nothing contradicts. */
-	#isSure(exponent: number): boolean {
+	/** Whether this node has a result of its own, and the exponent is not disputed. */
+	#isResolvedHere(exponent: number): boolean {
 		const { evidence } = this.#dependencies;
 		return evidence.isTestedHere(exponent) && evidence.isSettled(exponent);
 	}
@@ -207,40 +203,37 @@ export class Proofs {
 		return [...this.#offers].filter((offer) => offer.exponent === exponent);
 	}
 
-	/** The proof to check first: that of a trusted key if there is one. */
-	#best(exponent: number): Offer | undefined {
+	/** Prefers the offer of a trusted key. */
+	#bestOffer(exponent: number): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
 		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
 		return offers.find(({ journal }) => trust.isTrusted(journal.number)) ?? offers[0];
 	}
 
-	/** Forgets a proof that needs no check, or else the oldest one of the key with the most proofs. Untrusted keys lose theirs first. */
-	#makeRoom(): void {
+	/** An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted keys lose theirs first. */
+	#offerToEvict(): Offer {
 		const { trust } = this.#dependencies.evidence;
-		for (const offer of this.#offers) if (offer.turnAt === Number.POSITIVE_INFINITY) return this.#drop(offer);
-		const named = Map.groupBy(this.#offers, ({ journal }) => journal);
-		const weightOf = ([{ number }, offers]: [Journal, Offer[]]): number => offers.length + (trust.isTrusted(number) ? 0 : PROOFS);
-		const [, [oldest]] = [...named].reduce((most, next) => (weightOf(next) > weightOf(most) ? next : most));
-		this.#drop(oldest!);
+		for (const offer of this.#offers) if (offer.turnAt === Number.POSITIVE_INFINITY) return offer;
+		const offersByKey = [...Map.groupBy(this.#offers, ({ journal }) => journal).values()];
+		const rankOf = (offers: Offer[]): number => offers.length + (trust.isTrusted(offers[0]!.journal.number) ? 0 : MAX_PROOFS);
+		return offersByKey.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a))[0]!;
 	}
 
 	#drop(offer: Offer): void {
 		this.#offers.delete(offer);
-		if (this.#jobs.get(offer.exponent)?.offer === offer) this.#end(offer.exponent);
+		if (this.#jobs.get(offer.exponent)?.offer === offer) this.#endJob(offer.exponent);
 	}
 
-	#end(exponent: number): void {
+	#endJob(exponent: number): void {
 		this.#jobs.delete(exponent);
-		this.fetcher.end(exponent);
+		this.fetcher.abort(exponent);
 	}
 
-	/** Forgets own proofs that are not needed any more. Whoever has checked a proof also serves it, and nobody needs it once a factor is known. */
-	#forgetOwn(): void {
-		const { knowledge } = this.#dependencies.evidence;
-		for (const [exponent, { hash }] of this.#own) {
-			const state = knowledge.state(exponent);
-			if (state !== "double-checked" && state !== "factored") continue;
-			this.#own.delete(exponent);
+	/** Once an own proof has been checked, the node that checked it serves it too. Once a factor is known, the file is useless and is deleted. */
+	#forgetOwnProofs(): void {
+		for (const [exponent, { hash }] of this.#ownProofs) {
+			const state = this.#dependencies.evidence.knowledge.state(exponent);
+			if (state === "double-checked" || state === "factored") this.#ownProofs.delete(exponent);
 			if (state === "factored") this.#dependencies.emit({ type: "drop-proof", hash });
 		}
 	}

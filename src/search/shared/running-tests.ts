@@ -1,34 +1,32 @@
-// The tests that this node makes for the search, and why. It requests more short tests than
-// there are workers, so that the engine never waits, but not more long ones, because a check would have to wait for them.
+// The tests that the shared search has handed to the engine, and the reason for each. Short tests are requested in advance, so that the engine is never idle.
+// Long tests are limited to one for each worker, because an urgent check of another node's result would have to wait behind any others.
 import type { CheckReason } from "./checks.ts";
 import { event, type PartDependencies, type TestKind } from "./events.ts";
 
 type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
 
-/** Why an exponent is tested: it belongs to this node's own blocks, or a result of another key is checked. */
-type TestReason = "own-block" | CheckReason;
-
-/** kind: set for a check, whose residue is to be compared with others of that kind. */
 export interface Test {
 	readonly exponent: number;
-	readonly reason: TestReason;
+	/** own-block: the exponent is part of this node's own work. Any other reason makes the test a check of another key's result. */
+	readonly reason: "own-block" | CheckReason;
+	/** Set for a check, whose residue must be comparable with the one that is being checked. */
 	readonly kind?: TestKind | undefined;
 }
 
-/** Longer tests are not requested ahead. Tests that the engine runs side by side in vector lanes are shorter. */
-const SHORT_SECONDS = 7;
-/** Enough tests for each worker to fill its vector lanes. More are requested only if all together take less than a second. */
-const ENOUGH_TESTS = 12;
-/** A test that is given up after less work than this is not logged. */
-const WORTH_A_LINE_SECONDS = 1;
+/** Covers all tests that the engine runs side by side in vector lanes. */
+const MAX_SHORT_TEST_SECONDS = 7;
+/** Enough to fill a worker's vector lanes. More are requested only while each worker has less than a second of work. */
+const TESTS_PER_WORKER = 12;
+/** Cancelling a test is logged only if at least this much work is lost. */
+const MIN_LOGGED_LOSS_SECONDS = 1;
 
 export class RunningTests {
 	readonly #dependencies: Dependencies;
 	readonly #tests = new Map<number, Test>();
-	/** Exponents that the protocol tests because a peer claims that they give primes. */
-	readonly #primeClaims = new Set<number>();
-	/** Tests of the search that have not been requested yet, because the test of a claim may make them unnecessary. */
-	readonly #waiting = new Set<number>();
+	/** The exponents that the protocol is testing, outside of the search, because a peer has announced them as primes. */
+	readonly #claimTests = new Set<number>();
+	/** The exponents in #tests that are held back from the engine, because the protocol's test may make them unnecessary. */
+	readonly #heldBack = new Set<number>();
 	/** How many checks have ended with a result. */
 	checksDone = 0;
 
@@ -40,8 +38,8 @@ export class RunningTests {
 		return this.#tests.size;
 	}
 
-	/** Why the exponent is being tested; undefined if it is not. */
-	reasonOf(exponent: number): TestReason | undefined {
+	/** Undefined if the exponent is not being tested. */
+	reasonOf(exponent: number): Test["reason"] | undefined {
 		return this.#tests.get(exponent)?.reason;
 	}
 
@@ -49,53 +47,53 @@ export class RunningTests {
 		return this.#tests.has(exponent) && this.reasonOf(exponent) !== "own-block";
 	}
 
-	/** Starts tests while there is room. next: returns one that is not running, or undefined if there is nothing to test. */
+	/** Starts tests while the engine has capacity. `next` returns a test that is not running yet, or undefined if there is nothing to test. */
 	fill(next: () => Test | undefined): void {
-		while (this.#hasRoom()) {
+		while (this.#hasCapacity()) {
 			const test = next();
 			if (test === undefined) return;
 			this.#tests.set(test.exponent, test);
-			if (this.#primeClaims.has(test.exponent)) this.#waiting.add(test.exponent);
+			if (this.#claimTests.has(test.exponent)) this.#heldBack.add(test.exponent);
 			else this.#start(test);
 		}
 	}
 
-	/** The test has ended. Returns its reason; undefined if the test had been cancelled. */
-	ended(exponent: number, hasResult: boolean): TestReason | undefined {
+	/** Returns the reason for the test; undefined if it had been cancelled. */
+	onEnded(exponent: number, hasResult: boolean): Test["reason"] | undefined {
 		const reason = this.reasonOf(exponent);
 		if (hasResult && this.isCheck(exponent)) this.checksDone++;
 		this.#tests.delete(exponent);
 		return reason;
 	}
 
-	/** Cancels the test of an own exponent because another node continues with it or has settled it. A check of the exponent continues. */
+	/** Cancels a test because its block was given up ("leased") or it is no longer needed ("settled"). A check is not cancelled. */
 	cancel(exponent: number, why: "leased" | "settled"): void {
 		if (this.reasonOf(exponent) !== "own-block") return;
 		const { emit, secondsPerTest, shareDone } = this.#dependencies;
 		const done = shareDone(exponent);
-		if (done * secondsPerTest(exponent) >= WORTH_A_LINE_SECONDS)
-			emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
+		const lostSeconds = done * secondsPerTest(exponent);
+		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS) emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
 		this.#remove(exponent);
 	}
 
-	/** Cancels all tests and returns them, so that checks can be queued again. */
-	rest(): Test[] {
+	/** Returns the cancelled tests, so that the checks among them can be queued again. */
+	cancelAll(): Test[] {
 		const tests = [...this.#tests.values()];
 		for (const { exponent } of tests) this.#remove(exponent);
 		return tests;
 	}
 
-	claimTestStarted(exponent: number): void {
-		this.#primeClaims.add(exponent);
+	onClaimTestStarted(exponent: number): void {
+		this.#claimTests.add(exponent);
 	}
 
-	/** isUsed: the search takes the result, and needs no test of its own. */
-	claimTested(exponent: number, isUsed: boolean): void {
-		this.#primeClaims.delete(exponent);
+	/** If the search uses the result of the protocol's test, it needs no test of its own. */
+	onClaimTestEnded(exponent: number, isResultUsed: boolean): void {
+		this.#claimTests.delete(exponent);
 		const test = this.#tests.get(exponent);
 		if (test === undefined) return;
-		if (isUsed) this.#remove(exponent);
-		else if (this.#waiting.delete(exponent)) this.#start(test);
+		if (isResultUsed) this.#remove(exponent);
+		else if (this.#heldBack.delete(exponent)) this.#start(test);
 	}
 
 	#start({ exponent, kind }: Test): void {
@@ -104,18 +102,18 @@ export class RunningTests {
 
 	#remove(exponent: number): void {
 		this.#tests.delete(exponent);
-		const wasWaiting = this.#waiting.delete(exponent);
-		if (!wasWaiting) this.#dependencies.emit({ type: "cancel", exponent });
+		const wasHeldBack = this.#heldBack.delete(exponent);
+		if (!wasHeldBack) this.#dependencies.emit({ type: "cancel", exponent });
 	}
 
-	#hasRoom(): boolean {
+	#hasCapacity(): boolean {
 		const { options, secondsPerTest } = this.#dependencies;
 		const { workers, testsAtOnce } = options;
-		const requested = [...this.#tests.keys()].filter((exponent) => !this.#waiting.has(exponent));
+		const requested = [...this.#tests.keys()].filter((exponent) => !this.#heldBack.has(exponent));
 		if (requested.length < workers) return true;
 		if (requested.length >= testsAtOnce) return false;
-		const seconds = requested.map(secondsPerTest);
-		if (seconds.some((each) => each > SHORT_SECONDS)) return false;
-		return requested.length < ENOUGH_TESTS * workers || seconds.reduce((sum, each) => sum + each, 0) < workers;
+		const durations = requested.map(secondsPerTest);
+		if (durations.some((seconds) => seconds > MAX_SHORT_TEST_SECONDS)) return false;
+		return requested.length < TESTS_PER_WORKER * workers || durations.reduce((sum, seconds) => sum + seconds, 0) < workers;
 	}
 }

@@ -1,14 +1,18 @@
-// The shared search as one state machine without I/O: it passes each input to the part concerned and returns what the daemon has to do. The nodes divide
-// the exponents by leases, publish their results in signed journals, and check each other's results. Each node tests the smallest exponents itself.
+// The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs and passes on its outputs; events.ts describes both.
+// This class only routes each input to the part concerned, and passes results between the parts:
+// - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests to the engine.
+// - Journals publishes this node's results in a signed log, and replicates the logs of all other keys.
+// - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
+// - Finders decides who is credited with a prime, and Termination when the node may exit.
 import { Alone, type AloneInput } from "../alone.ts";
-import { exponentsAbove, isKnown } from "../exponents.ts";
+import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
+import { exponentsAbove, isKnown } from "../exponents.ts";
 import { Journals, type JournalsOutput } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../limits.ts";
-import { type Batch, recordsOf } from "../batch.ts";
 import type { SharedPayload } from "../payloads.ts";
-import { factorLists, type FactorRecord } from "../record.ts";
+import { type ListedFactor, packFactors } from "../record.ts";
 import type {
 	Ask,
 	Journal,
@@ -29,11 +33,11 @@ import { Scheduler } from "./scheduler.ts";
 import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
-const TICK_MS = 1_000;
-/** If the node was stopped for longer than this, its partners have closed their links. */
-const LISTENING_GAP_MS = 10_000;
-/** The least time between two wake-ups, so that many deadlines share one. */
-const LEAST_SLEEP_MS = 250;
+const TICK_INTERVAL_MS = 1_000;
+/** If no timer fires for longer than this, the node was suspended or asleep, and its peers have closed their links. */
+const MAX_TIMER_GAP_MS = 10_000;
+/** Lets deadlines that are close together share one timer. */
+const MIN_TIMER_INTERVAL_MS = 250;
 
 export class SharedSearch {
 	readonly options: SharedSearchOptions;
@@ -43,35 +47,35 @@ export class SharedSearch {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
-	/** Tests the exponents below MIN_SHARED_EXPONENT. Nobody publishes results of these. */
+	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. Every node tests them itself, and does not publish the results. */
 	readonly small: Alone;
-	/** All exponents up to this one are done, if it is below MIN_SHARED_EXPONENT. */
-	#smallDone: number;
+	#smallDoneUpTo: number;
 	readonly #termination = new Termination(this);
-	/** What the database returned, until the search has begun. */
-	#remembered: RestoredSearch | null = null;
-	#now = 0;
+	/** What the database returned. Set from the input "start" until "loaded". */
+	#restored: RestoredSearch | null = null;
 	#isLoaded = false;
-	/** Since when it has listened to partners without a pause. For a while after that it has not received all leases. */
-	#listensSince = Number.POSITIVE_INFINITY;
-	#isAwake = false;
-	#isPaused = false;
-	#tickAt = Number.POSITIVE_INFINITY;
-	#wokenAt = Number.NEGATIVE_INFINITY;
-	#ids = 0;
-	/** What follows the answer to each question. */
-	readonly #asked = new Map<number, (now: number, answer: never) => void>();
+	/** paused: after finding a prime, the node starts only checks. stopped: it runs no tests at all. */
+	#mode: "searching" | "paused" | "stopped" = "stopped";
+	/** The time of the current input. */
+	#now = 0;
+	/** Since when this node has been receiving messages without interruption. */
+	#onlineSince = Number.POSITIVE_INFINITY;
+	#nextTickAt = Number.POSITIVE_INFINITY;
+	#lastTimerAt = Number.NEGATIVE_INFINITY;
+	#lastQuestionId = 0;
+	/** The callback of each unanswered question, by id. */
+	readonly #callbacks = new Map<number, (now: number, answer: never) => void>();
 	#outputs: SharedOutput[] = [];
 
-	constructor(given: SharedSearchOptions, dependencies: SharedSearchDependencies) {
-		// A node that tests nothing leaves out the exponents that every node tests itself, since nobody publishes results of these.
-		const options = given.workers > 0 ? given : { ...given, from: Math.max(given.from, MIN_SHARED_EXPONENT) };
+	constructor(configured: SharedSearchOptions, dependencies: SharedSearchDependencies) {
+		// A node without workers could never learn the results for the small exponents, so it skips them.
+		const options = configured.workers > 0 ? configured : { ...configured, from: Math.max(configured.from, MIN_SHARED_EXPONENT) };
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
 		this.journals = new Journals(options.key, {
 			...dependencies,
 			ask: this.#ask,
-			emit: (output) => this.#fromJournals(output),
+			emit: (output) => this.#onJournalsOutput(output),
 			isConfirmed: ({ number }) => this.evidence.trust.confirmed(number) > 0,
 		});
 		const common: PartDependencies = {
@@ -80,295 +84,294 @@ export class SharedSearch {
 			ask: this.#ask,
 			emit: this.#emit,
 			journals: this.journals,
-			hasListened: (now, forMs) => now >= this.#listensSince + forMs,
-			atWork: () => this.scheduler.leases.active,
-			trustedAtWork: () => this.scheduler.trustedAtWork,
+			hasBeenOnline: (now, forMs) => now >= this.#onlineSince + forMs,
+			activeKeys: () => this.scheduler.leases.active,
+			activeTrustedCount: () => this.scheduler.activeTrustedCount,
 		};
 		this.evidence = new Evidence(common);
-		const { evidence } = this;
 		this.tests = new RunningTests(common);
-		this.scheduler = new Scheduler({ ...common, evidence, tests: this.tests });
-		this.finders = new Finders({ ...common, trust: evidence.trust, leases: this.scheduler.leases });
-		this.proofs = new Proofs({ ...common, evidence });
-		const small = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT), testsAtOnce };
-		this.#smallDone = small.from - 1;
-		this.small = new Alone(small, (exponent, isPrime) => {
-			this.#smallDone = exponent;
-			evidence.knowledge.setOwnResult(exponent, isPrime);
+		this.scheduler = new Scheduler({ ...common, evidence: this.evidence, tests: this.tests });
+		this.finders = new Finders({ ...common, trust: this.evidence.trust, leases: this.scheduler.leases });
+		this.proofs = new Proofs({ ...common, evidence: this.evidence });
+		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
+		this.#smallDoneUpTo = smallRange.from - 1;
+		this.small = new Alone({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
+			this.#smallDoneUpTo = exponent;
+			this.evidence.knowledge.setOwnResult(exponent, isPrime);
 		});
 	}
 
 	readonly #emit = (output: SharedOutput): void => void this.#outputs.push(output);
 
-	readonly #ask: Ask = ({ onAnswer, ...question }) => {
-		const id = ++this.#ids;
-		this.#asked.set(id, onAnswer);
+	readonly #ask: Ask = (question, onAnswer) => {
+		const id = ++this.#lastQuestionId;
+		this.#callbacks.set(id, onAnswer);
 		this.#emit({ ...question, id });
 	};
 
 	handle(now: number, input: SharedInput): SharedOutput[] {
 		this.#outputs = [];
 		this.#now = now;
-		if (now > this.#wokenAt + LISTENING_GAP_MS) this.#listensSince = now;
-		this.#take(now, input);
-		if (this.#isLoaded) this.#goOn(now);
+		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onlineSince = now;
+		this.#dispatch(now, input);
+		if (!this.#isLoaded) return this.#outputs;
+		if (this.#mode !== "stopped" && this.options.workers > 0) this.#startTests(now);
+		// An idle node has no further results to wait for.
+		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
+		this.#outputs.push(...this.#termination.update(now));
 		return this.#outputs;
 	}
 
+	/** When the next "timer" input is due. */
 	timerAt(): number {
 		if (!this.#isLoaded) return Number.POSITIVE_INFINITY;
-		const dueAt = Math.min(this.#tickAt, this.journals.nextAt(), this.scheduler.gossip.forwardAt);
-		return Math.max(dueAt, this.#wokenAt + LEAST_SLEEP_MS);
+		const dueAt = Math.min(this.#nextTickAt, this.journals.timerAt, this.scheduler.gossip.forwarding.dueAt);
+		return Math.max(dueAt, this.#lastTimerAt + MIN_TIMER_INTERVAL_MS);
 	}
 
-	/** Whether this node looks for work: it is awake and does not pause after a find. */
 	get isSearching(): boolean {
-		return this.#isAwake && !this.#isPaused;
+		return this.#mode === "searching";
 	}
 
+	/** Whether no exponent of the range needs a test, and all results of this node are in its journal. */
 	get isSettled(): boolean {
-		return this.#isLoaded && this.#termination.isSettled;
+		return this.#isLoaded && this.#termination.isFinished;
 	}
 
-	/** Whether this node may leave. */
+	/** Whether this node may exit. */
 	get isDone(): boolean {
-		return this.#isLoaded && this.#termination.isDone(this.#now);
+		return this.#isLoaded && this.#termination.mayExit(this.#now);
 	}
 
-	#take(now: number, input: SharedInput): void {
+	#dispatch(now: number, input: SharedInput): void {
 		const { evidence, journals, proofs, scheduler, tests } = this;
 		switch (input.type) {
 			case "start":
-				return this.#start(now, input.restored);
+				return this.#restore(now, input.restored);
 			case "restored-records":
-				return this.#rememberRecords(now, input.records);
+				return this.#restoreRecords(now, input.records);
 			case "loaded":
-				return this.#loaded(now);
+				return this.#onLoaded(now);
 			case "timer":
-				return this.#wake(now);
+				return this.#onTimer(now);
 			case "search":
-				[this.#isAwake, this.#isPaused] = [true, false];
+				this.#mode = "searching";
 				return;
 			case "pause":
-				this.#isPaused = true;
+				if (this.#mode === "searching") this.#mode = "paused";
 				return;
 			case "stop-search":
-				return this.#rest();
+				return this.#stopTests();
 			case "stop":
-				this.#rest();
-				if (this.options.workers > 0) evidence.keepTrust();
+				this.#stopTests();
+				if (this.options.workers > 0) evidence.storeTrust();
 				return journals.writer.write(now);
 			case "tested":
-				if (input.exponent >= MIN_SHARED_EXPONENT) return this.#tested(now, input.exponent, input.outcome);
-				return this.#toSmall(input);
+				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
+				return this.#onTested(now, input.exponent, input.outcome);
 			case "test-failed":
-				this.#toSmall(input);
-				if (tests.ended(input.exponent, false) === "own-block") scheduler.giveUp(now, [blockOf(input.exponent).start]);
+				this.#feedSmallSearch(input);
+				if (tests.onEnded(input.exponent, false) === "own-block") scheduler.giveUp(now, [blockOf(input.exponent).start]);
 				return;
 			case "claim-test-started":
-				return tests.claimTestStarted(input.exponent);
+				return tests.onClaimTestStarted(input.exponent);
 			case "claim-tested":
-				return this.#claimTested(now, input.exponent, input.outcome);
+				return this.#onClaimTested(now, input.exponent, input.outcome);
 			case "factors-listed":
-				return this.#listed(now, input.factors);
+				return this.#publishListedFactors(now, input.factors);
 			case "linked":
-				return journals.announcer.greet(journals.partners.linked(input.partner), scheduler.gossip.reported(now));
+				return journals.announcer.greet(journals.partners.add(input.partner), scheduler.gossip.reportedCount(now));
 			case "unlinked":
-				scheduler.gossip.unlinked(input.link);
-				return journals.unlinked(now, input.link);
+				scheduler.gossip.onUnlinked(input.link);
+				return journals.onUnlinked(now, input.link);
 			case "shared-message":
-				return this.#received(now, input.from, input.message);
+				return this.#onMessage(now, input.from, input.message);
 			case "proof-checked": {
-				const consequences = proofs.checked(now, input.exponent, input.verdict);
-				return consequences && this.#follow(now, consequences);
+				const consequences = proofs.onChecked(now, input.exponent, input.verdict);
+				return consequences && this.#apply(now, consequences);
 			}
 			case "storage":
 				journals.fetcher.isStorageWorking = input.works;
 				return;
 			case "drained":
-				return journals.server.drained(now, input.link);
+				return journals.server.onDrained(now, input.link);
 			default: {
-				const onAnswer = this.#asked.get(input.id);
-				this.#asked.delete(input.id);
-				// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the answer to the question of this id
+				// All other inputs answer a question of #ask(). The id guarantees that the answer has the type that the callback expects.
+				const onAnswer = this.#callbacks.get(input.id);
+				this.#callbacks.delete(input.id);
 				onAnswer?.(now, input as never);
 			}
 		}
 	}
 
-	#received(now: number, from: Partner, message: SharedPayload): void {
+	#onMessage(now: number, from: Partner, message: SharedPayload): void {
 		const { journals, proofs, scheduler } = this;
 		switch (message.msg_type) {
 			case "LEASE":
-				return scheduler.gossip.received(now, from, message.data);
+				return scheduler.gossip.onLeases(now, from, message.data);
 			case "HAVE": {
-				const isNew = journals.partners.get(from.link)?.takesPart === false;
-				if (journals.partners.active().length === 0) this.#listensSince = now;
-				journals.have(now, from, message.data);
-				return isNew ? scheduler.gossip.welcome(from, message.data.leases ?? 0) : undefined;
+				const isNewPartner = journals.partners.get(from.link)?.isActive === false;
+				if (journals.partners.active().length === 0) this.#onlineSince = now;
+				journals.onHave(now, from, message.data);
+				if (isNewPartner) scheduler.gossip.welcome(from, message.data.leases ?? 0);
+				return;
 			}
 			case "WANT":
-				return journals.server.wanted(now, from, message.data);
+				return journals.server.onWant(now, from, message.data);
 			case "RESULT":
-				return journals.fetcher.received(now, from, message.data);
+				return journals.fetcher.onResult(now, from, message.data);
 			case "PIECE":
-				if (message.data.bytes === undefined) return journals.server.pieceWanted(now, from, message.data);
-				return proofs.fetcher.received(now, from, message.data);
+				if (message.data.bytes === undefined) return journals.server.onPieceRequest(now, from, message.data);
+				return proofs.fetcher.onPiece(now, from, message.data);
 		}
 	}
 
-	// The start
+	#onTimer(now: number): void {
+		if (!this.#isLoaded) return;
+		const { evidence, journals, proofs, scheduler } = this;
+		this.#lastTimerAt = now;
+		journals.onTimer(now);
+		scheduler.gossip.onTimer(now);
+		if (now < this.#nextTickAt) return;
+		this.#nextTickAt = now + TICK_INTERVAL_MS;
+		scheduler.onTick(now);
+		proofs.onTick(now);
+		if (this.options.workers > 0) evidence.storeTrust();
+		evidence.queueDisputes(now);
+	}
 
-	#start(now: number, remembered: RestoredSearch): void {
+	// Start-up
+
+	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
-		this.#remembered = remembered;
-		// If the small exponents were done before, their primes are known without a test.
-		if ((remembered.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
+		this.#restored = restored;
+		// A stored lease shows that an earlier run finished the small exponents, so the list of known primes can replace their tests.
+		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
-			for (const exponent of exponentsAbove(this.#smallDone)) {
+			for (const exponent of exponentsAbove(this.#smallDoneUpTo)) {
 				if (exponent >= MIN_SHARED_EXPONENT) break;
 				evidence.knowledge.setOwnResult(exponent, isKnown(exponent));
 			}
 		}
-		journals.remember(now, remembered);
-		const numbers = (keys: readonly string[]): number[] => keys.flatMap((key) => journals.table.find(key)?.number ?? []);
-		// A node that tests nothing cannot check anybody, so it trusts every key until that is shown to be wrong.
-		const trusted = options.workers > 0 ? remembered.known : remembered.journals.map(({ key }) => key);
-		evidence.remember(numbers(trusted), numbers([...remembered.wrong, ...journals.forks.keys()]));
+		journals.restore(now, restored);
+		const numbersOf = (keys: readonly string[]): number[] => keys.flatMap((key) => journals.table.find(key)?.number ?? []);
+		// A node without workers cannot check anybody, so it trusts every key until that key is shown to be wrong.
+		const trusted = options.workers > 0 ? restored.known : restored.journals.map(({ key }) => key);
+		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...journals.forks.keys()]));
 	}
 
-	#rememberRecords(now: number, records: PackedRecords): void {
-		// In the order of the remembered journals; a journal may be here no longer.
-		const numbers = Uint32Array.from(this.#remembered!.journals, ({ key }) => this.journals.table.find(key)?.number ?? NOBODY);
-		this.evidence.rememberRecords(now, records, numbers);
+	#restoreRecords(now: number, records: PackedRecords): void {
+		// The records refer to journals by their index in the restored list. A journal may have been evicted since.
+		const numbers = Uint32Array.from(this.#restored!.journals, ({ key }) => this.journals.table.find(key)?.number ?? NOBODY);
+		this.evidence.restoreRecords(now, records, numbers);
 		for (const { key, ...statement } of records.finders) if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
 	}
 
-	#loaded(now: number): void {
+	#onLoaded(now: number): void {
+		const { lease, unwritten } = this.#restored!;
+		this.#restored = null;
 		this.#isLoaded = true;
-		this.#follow(now, this.evidence.takeOwn(now, recordsOf({ records: this.#remembered!.unwritten })));
-		this.#tickAt = now;
+		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: unwritten })));
+		this.#nextTickAt = now;
 		this.journals.start(now);
+		if (lease !== null) this.scheduler.restore(now, lease);
 	}
 
-	// What happens regularly
+	// Tests
 
-	#wake(now: number): void {
-		if (!this.#isLoaded) return;
-		const { evidence, journals, proofs, scheduler } = this;
-		this.#wokenAt = now;
-		journals.wake(now);
-		scheduler.gossip.wake(now);
-		if (now < this.#tickAt) return;
-		this.#tickAt = now + TICK_MS;
-		scheduler.wake(now);
-		proofs.wake(now);
-		if (this.options.workers > 0) evidence.keepTrust();
-		evidence.queueDisputes(now);
+	#startTests(now: number): void {
+		if (this.small.isDone) this.tests.fill(() => this.#nextTest(now));
+		else if (this.isSearching && this.small.above === null) this.#feedSmallSearch({ type: "search", above: this.#smallDoneUpTo });
 	}
 
-	/** Called after each input: starts tests, and sees whether the search has ended. */
-	#goOn(now: number): void {
-		const lease = this.#remembered?.lease ?? null;
-		this.#remembered = null;
-		if (lease !== null) this.scheduler.remember(now, lease);
-		if (this.#isAwake && this.options.workers > 0) this.#work(now);
-		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
-		this.#outputs.push(...this.#termination.update(now));
-	}
-
-	#work(now: number): void {
-		if (this.small.isDone) return this.tests.fill(() => this.#nextTest(now));
-		if (!this.#isPaused && this.small.above === null) this.#toSmall({ type: "search", above: this.#smallDone });
-	}
-
-	/** Checks go first. A paused node starts nothing else. */
+	/** Checks of other keys' results come before this node's own blocks. */
 	#nextTest(now: number): Test | undefined {
 		const { evidence, proofs, scheduler, tests } = this;
 		for (let check = evidence.checks.next(now); check !== undefined; check = evidence.checks.next(now)) {
 			const { exponent, reason } = check;
-			if (tests.reasonOf(exponent) === undefined && !proofs.checkInstead(exponent, reason))
-				return { ...check, kind: evidence.kindToCheck(exponent) };
+			if (tests.reasonOf(exponent) !== undefined || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
-		const exponent = this.#isPaused ? undefined : scheduler.next(now);
+		const exponent = this.isSearching ? scheduler.next(now) : undefined;
 		return exponent === undefined ? undefined : { exponent, reason: "own-block" };
 	}
 
-	#rest(): void {
-		this.#isAwake = false;
-		this.#toSmall({ type: "stop-search" });
-		for (const { exponent, reason } of this.tests.rest()) if (reason !== "own-block") this.evidence.checks.add(exponent, reason);
-		this.scheduler.own.rest();
+	#stopTests(): void {
+		this.#mode = "stopped";
+		this.#feedSmallSearch({ type: "stop-search" });
+		for (const { exponent, reason } of this.tests.cancelAll()) if (reason !== "own-block") this.evidence.checks.add(exponent, reason);
+		this.scheduler.own.clear();
 	}
 
-	/** Passes on what the search of the small exponents outputs, except that it has ended: the search of the whole range has not. */
-	#toSmall(input: AloneInput): void {
+	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
+	#feedSmallSearch(input: AloneInput): void {
 		for (const output of this.small.handle(input)) if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
 	}
 
 	// Results
 
-	#tested(now: number, exponent: number, outcome: TestOutcome): void {
-		const reason = this.tests.ended(exponent, true);
+	#onTested(now: number, exponent: number, outcome: TestOutcome): void {
+		const reason = this.tests.onEnded(exponent, true);
 		if (reason === undefined) return;
-		this.scheduler.tested(now, exponent);
-		const consequences = this.evidence.tested(now, { ...outcome, exponent }, reason === "prime");
-		this.#follow(now, consequences);
-		if (consequences.newResults > 0 && outcome.kind !== "factor" && outcome.proof !== undefined)
-			this.proofs.made(now, exponent, outcome.proof);
+		this.scheduler.onTested(now, exponent);
+		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason === "prime");
+		this.#apply(now, consequences);
+		const proof = outcome.kind === "factor" ? undefined : outcome.proof;
+		if (proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, proof);
 	}
 
-	/** The test of a peer's claim counts as this node's own, unless it tests nothing for the search. */
-	#claimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
+	/** The protocol has tested a prime that a peer announced. The search uses that result like one of its own. */
+	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
 		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
-		this.tests.claimTested(exponent, isUsed);
-		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#follow(now, this.evidence.tested(now, { ...outcome, exponent }, true));
+		this.tests.onClaimTestEnded(exponent, isUsed);
+		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, true));
 	}
 
-	/** Publishes the factors from an imported list that are new to the search. */
-	#listed(now: number, factors: readonly Pick<FactorRecord, "exponent" | "factor">[]): void {
-		const unpublished = factors.filter(({ exponent }) => !this.evidence.isSettled(exponent));
-		const records = unpublished.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
-		this.#follow(now, this.evidence.takeOwn(now, records));
-		for (const list of factorLists(unpublished)) this.journals.writer.add(now, list);
+	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
+	#publishListedFactors(now: number, factors: readonly ListedFactor[]): void {
+		const useful = factors.filter(({ exponent }) => !this.evidence.isSettled(exponent));
+		const records = useful.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
+		this.#apply(now, this.evidence.addOwnResults(now, records));
+		for (const list of packFactors(useful)) this.journals.writer.add(now, list);
 		this.journals.writer.write(now);
 	}
 
-	/** Applies what follows from new results to this node's own work, and reports primes. */
-	#follow(now: number, { settled, postponed, trusted, rejected, primes }: Consequences): void {
+	/** Adjusts this node's own work to new results, and reports primes. */
+	#apply(now: number, { resolved, postponed, trusted, rejected, primes }: Consequences): void {
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) scheduler.postpone(exponent);
-		for (const key of trusted) scheduler.trusted(now, key);
+		for (const key of trusted) scheduler.onKeyTrusted(now, key);
 		for (const key of rejected) scheduler.leases.forget(key);
-		for (const exponent of settled) {
-			scheduler.own.settled(now, exponent);
+		for (const exponent of resolved) {
+			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
 		}
 		for (const { exponent, isFound } of primes) {
-			for (const record of finders.proved(exponent, isFound)) journals.writer.add(now, record);
+			const statement = finders.onPrimeProved(exponent, isFound);
+			if (statement !== null) journals.writer.add(now, statement);
 			this.#emit({ type: isFound ? "found" : "confirmed", exponent });
 		}
 	}
 
-	#fromJournals(output: JournalsOutput): void {
-		if (output.type === "batch") this.#batchAdded(this.#now, output.journal, output.batch, output.link);
-		else if (output.type === "forked") this.#follow(this.#now, this.evidence.forked(output.journal));
-		else if (output.type === "deleted") this.#journalsDeleted(output.journals);
+	#onJournalsOutput(output: JournalsOutput): void {
+		if (output.type === "batch") this.#onBatch(this.#now, output.journal, output.batch, output.link);
+		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(output.journal));
+		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
 		else this.#emit(output);
 	}
 
-	#batchAdded(now: number, journal: Journal, batch: Batch, link: number): void {
+	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {
 		const { evidence, finders, options, proofs, scheduler } = this;
 		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number)) evidence.trustUnchecked([journal.number]);
-		const consequences = evidence.takeBatch(now, journal, batch);
-		scheduler.leases.delivered(now, journal.number, consequences.newResults);
-		this.#follow(now, consequences);
-		finders.read(now, journal, batch);
-		if (options.workers > 0) proofs.offered(now, journal, batch);
+		const consequences = evidence.addBatch(now, journal, batch);
+		scheduler.leases.onResults(now, journal.number, consequences.newResults);
+		this.#apply(now, consequences);
+		finders.onBatch(now, journal, batch);
+		if (options.workers > 0) proofs.onBatch(now, journal, batch);
 		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
 	}
 
-	#journalsDeleted(journals: readonly Journal[]): void {
+	#onJournalsDeleted(journals: readonly Journal[]): void {
 		const numbers = journals.map(({ number }) => number);
 		this.evidence.forget(numbers);
 		this.proofs.forget(journals);

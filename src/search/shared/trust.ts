@@ -1,20 +1,20 @@
-// Decides which keys this node trusts. At first it trusts only its own. Another key becomes trusted once trusted keys have confirmed CONFIRMATIONS_FOR_TRUST of its
-// results. A key that published a false result, or signed two different batches of its journal with one number, is never trusted again. Each node decides for
-// itself.
+// Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms a result of another key by publishing the same residue
+// for the exponent, and a key with CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is rejected, and its confirmations
+// no longer count. evidence.ts reports agreements and lies. Keys are given by the numbers of their journals (journals/journal-table.ts).
 import { CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
 import type { TrustLevel } from "./events.ts";
 
-/** The number of this node's key among the journals. */
+/** The number of this node's own key. */
 export const OWN = 0;
 
 export class Trust {
 	/** Keys that are not listed are untrusted. */
 	readonly #levels = new Map<number, TrustLevel>([[OWN, "trusted"]]);
-	/** Keys that were trusted before a restart. */
-	readonly #remembered = new Set<number>();
-	/** For each two keys, exponents for which they published the same residue; at most CONFIRMATIONS_FOR_TRUST. */
-	readonly #agreed = new Map<number, Map<number, number[]>>();
-	/** Whether anything has changed since the trusted and the rejected keys were last stored. */
+	/** The keys that are trusted without confirmations: this node's own, and those passed to trustUnchecked(). */
+	readonly #roots = new Set([OWN]);
+	/** For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the same residue. */
+	readonly #agreements = new Map<number, Map<number, number[]>>();
+	/** Whether the lists of trusted and rejected keys have to be stored again. */
 	isDirty = false;
 
 	levelOf(key: number): TrustLevel {
@@ -29,11 +29,12 @@ export class Trust {
 		return this.levelOf(key) === "rejected";
 	}
 
+	/** Neither trusted nor rejected. */
 	isUntrusted(key: number): boolean {
 		return this.levelOf(key) === "untrusted";
 	}
 
-	/** The trusted keys, without this node's own. */
+	/** Without this node's own key. */
 	get trustedKeys(): number[] {
 		return [...this.#levels.keys()].filter((key) => key !== OWN && this.isTrusted(key));
 	}
@@ -42,64 +43,63 @@ export class Trust {
 		return [...this.#levels.keys()].filter((key) => this.isRejected(key));
 	}
 
-	/** How many of the key's exponents were confirmed by trusted keys. An exponent that several keys confirm counts once. */
+	/** For how many different exponents trusted keys have confirmed the key's result. Stops counting once there are enough. */
 	confirmed(key: number): number {
 		const confirmed = new Set<number>();
-		for (const [other, exponents] of this.#agreed.get(key) ?? []) {
+		for (const [other, exponents] of this.#agreements.get(key) ?? []) {
 			if (this.isTrusted(other)) for (const exponent of exponents) confirmed.add(exponent);
 			if (confirmed.size >= CONFIRMATIONS_FOR_TRUST) break;
 		}
 		return confirmed.size;
 	}
 
-	/** Two keys published the same residue of the exponent. Returns the keys that become trusted by this. */
-	agreed(one: number, other: number, exponent: number): number[] {
-		const exponents = this.#agreed.get(one)?.get(other) ?? [];
+	/** Records that two keys published the same residue for the exponent. Returns the keys that become trusted as a result. */
+	addAgreement(a: number, b: number, exponent: number): number[] {
+		const exponents = this.#agreementsOf(a).get(b) ?? [];
 		if (exponents.length < CONFIRMATIONS_FOR_TRUST && !exponents.includes(exponent)) exponents.push(exponent);
-		this.#setAgreed(one, other, exponents);
-		this.#setAgreed(other, one, exponents);
-		return [...this.#trustIfConfirmed(one), ...this.#trustIfConfirmed(other)];
+		this.#agreementsOf(a).set(b, exponents);
+		this.#agreementsOf(b).set(a, exponents);
+		return [...this.#trustIfConfirmed(a), ...this.#trustIfConfirmed(b)];
 	}
 
-	#setAgreed(one: number, other: number, exponents: number[]): void {
-		const agreed = this.#agreed.get(one) ?? new Map<number, number[]>();
-		this.#agreed.set(one, agreed.set(other, exponents));
+	#agreementsOf(key: number): Map<number, number[]> {
+		if (!this.#agreements.has(key)) this.#agreements.set(key, new Map());
+		return this.#agreements.get(key)!;
 	}
 
-	/** Trusts an untrusted key if enough of its results are confirmed. Keys whose results it confirms may then become trusted too. */
+	/** Trusts the key if it has enough confirmations, and then, recursively, the keys that agree with it. Returns all newly trusted keys. */
 	#trustIfConfirmed(key: number): number[] {
 		if (!this.isUntrusted(key) || this.confirmed(key) < CONFIRMATIONS_FOR_TRUST) return [];
 		this.#levels.set(key, "trusted");
 		this.isDirty = true;
-		return [key, ...[...this.#agreed.get(key)!.keys()].flatMap((other) => this.#trustIfConfirmed(other))];
+		return [key, ...[...this.#agreementsOf(key).keys()].flatMap((other) => this.#trustIfConfirmed(other))];
 	}
 
-	/** Trusts a key again that was trusted before a restart; false if it published a false result. */
-	remember(key: number): boolean {
+	/** Trusts a key without confirmations, for example because it was trusted before a restart. Returns false if it is rejected. */
+	trustUnchecked(key: number): boolean {
 		if (this.isRejected(key)) return false;
-		this.#remembered.add(key);
+		this.#roots.add(key);
 		this.#levels.set(key, "trusted");
 		return true;
 	}
 
-	/** The key published a false result. Returns the keys that are no longer trusted: this one, and those that were trusted only because of it. */
+	/** Rejects the key, and rebuilds the web of trust from its roots. Returns the keys that were trusted before and no longer are. */
 	reject(key: number): number[] {
 		if (key === OWN || this.isRejected(key)) return [];
-		const before = this.trustedKeys;
-		for (const trusted of before) this.#levels.delete(trusted);
+		const trustedBefore = this.trustedKeys;
+		for (const other of trustedBefore) this.#levels.delete(other);
 		this.#levels.set(key, "rejected");
-		this.#remembered.delete(key);
+		this.#roots.delete(key);
 		this.isDirty = true;
-		// Trusts the others again as far as they are still confirmed.
-		for (const remembered of this.#remembered) this.#levels.set(remembered, "trusted");
-		for (const root of [OWN, ...this.#remembered]) for (const other of this.#agreed.get(root)?.keys() ?? []) this.#trustIfConfirmed(other);
-		return before.filter((other) => !this.isTrusted(other));
+		for (const root of this.#roots) this.#levels.set(root, "trusted");
+		for (const root of this.#roots) for (const other of this.#agreementsOf(root).keys()) this.#trustIfConfirmed(other);
+		return trustedBefore.filter((other) => !this.isTrusted(other));
 	}
 
 	forget(key: number): void {
 		this.#levels.delete(key);
 		this.isDirty = true;
-		for (const other of this.#agreed.get(key)?.keys() ?? []) this.#agreed.get(other)?.delete(key);
-		this.#agreed.delete(key);
+		for (const other of this.#agreementsOf(key).keys()) this.#agreementsOf(other).delete(key);
+		this.#agreements.delete(key);
 	}
 }

@@ -13,7 +13,7 @@ it("a new batch is stored and announced to the partners that have not announced 
 	node.announce(giver, ["other"], 3);
 	node.pass(5_000);
 	expect(node.all("batch").map(({ batch, link }) => [batch.key, batch.seq, link])).toEqual([1, 2, 3].map((seq) => ["other", seq, 1]));
-	expect(node.all("store").flatMap(({ change: kept }) => kept.batches ?? [])).toHaveLength(3);
+	expect(node.all("store").flatMap(({ change }) => change.batches ?? [])).toHaveLength(3);
 	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.heads.some(([key]) => key === "other"));
 	expect(announcements.map(({ to }) => to.map(({ link }) => link))).toEqual([[2]]);
 });
@@ -34,12 +34,12 @@ it("a batch that is too long to be forwarded is rejected, even if its signature 
 	expect(outcomeOf(MAX_BATCH_BYTES + 1)).not.toContain("store");
 });
 
-it("pages of a rejected key are neither requested nor accepted", () => {
+it("batches of a rejected key are neither requested nor accepted", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);
 	node.announce(partner, ["liar"], 3);
 	expect(messagesIn(node.pass(1_000), "WANT")).toHaveLength(1);
-	node.do(() => node.journals.trust(node.journals.admit(node.now, "liar")!, "rejected"));
+	node.do(() => node.journals.setTrust(node.journals.admit(node.now, "liar")!, "rejected"));
 	node.deliver(partner, [batchOf("liar", 1)]);
 	node.announce(partner, ["liar"], 4);
 	expect([messagesIn(node.pass(30_000), "WANT"), node.all("batch")]).toEqual([[], []]);
@@ -80,11 +80,11 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	for (let batch = 0; batch < batches; batch++) {
 		node.do(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
 		node.do(() => node.journals.writer.write(node.now));
-		node.do(() => node.journals.announcer.rangeFinished(node.now));
+		node.do(() => node.journals.announcer.onRangeResolved(node.now));
 		node.pass(10);
 	}
 	node.pass(1_000);
 	const sums = messagesIn(node.outputs, "HAVE").flatMap(({ data }) => data.sum ?? []);
-	expect(sums.at(-1)).toBe(node.journals.table.sum);
+	expect(sums.at(-1)).toBe(node.journals.table.checksum);
 	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.eachSecond * batches * 10) / 1_000 + 5);
 });

@@ -15,17 +15,15 @@ export function batchOf(key: string, seq: number): Batch {
 	return { key, seq, prev: hashOf(key, seq - 1), time: 0, records: [[300_007, "X"]], sig: "" };
 }
 
-type Asked = Parameters<Ask>[0];
-type Question<Type> = Extract<Asked, { readonly type: Type }>;
+type Question = Parameters<Ask>[0];
 
-/** The answers to the requests of the journals. A request without an answer here waits forever. */
-type Answers = { readonly [Type in Asked["type"]]?: (question: Question<Type>) => Parameters<Question<Type>["onAnswer"]>[1] };
+/** The answers to the questions of the journals. A question without an answer here waits forever. */
+type Answers = { readonly [Type in Question["type"]]?: (question: Extract<Question, { readonly type: Type }>) => object };
 
 export function answering(answers: Answers, later: (answer: (now: number) => void) => void): Ask {
-	return (asked) => {
-		// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the answer to a question of this type
-		const answer = answers[asked.type]?.(asked as never) as never;
-		if (answer !== undefined) later((now) => asked.onAnswer(now, answer));
+	return (question, onAnswer) => {
+		const answer = answers[question.type]?.(question as never) as never;
+		if (answer !== undefined) later((now) => onAnswer(now, answer));
 	};
 }
 
@@ -55,7 +53,7 @@ export class JournalsUnderTest {
 	/** What is still to be done after the current call. */
 	readonly #next: (() => void)[] = [];
 
-	constructor(remembered: Partial<Parameters<Journals["remember"]>[1]> = {}) {
+	constructor(restored: Partial<Parameters<Journals["restore"]>[1]> = {}) {
 		const answers: Answers = {
 			"verify-batches": ({ batches }) => ({
 				type: "batches-verified",
@@ -77,7 +75,7 @@ export class JournalsUnderTest {
 			},
 		});
 		this.do(() => {
-			this.journals.remember(this.now, { journals: [], forks: [], needsRecovery: false, unwritten: [], ...remembered });
+			this.journals.restore(this.now, { journals: [], forks: [], needsRecovery: false, unwritten: [], ...restored });
 			this.journals.start(this.now);
 		});
 	}
@@ -94,7 +92,7 @@ export class JournalsUnderTest {
 	/** Connects a partner that takes part in the search. */
 	connect(link: number): Partner {
 		const partner = { link, peer: link };
-		this.do(() => this.journals.announcer.greet(this.journals.partners.linked(partner), 0));
+		this.do(() => this.journals.announcer.greet(this.journals.partners.add(partner), 0));
 		this.announce(partner);
 		return partner;
 	}
@@ -102,12 +100,12 @@ export class JournalsUnderTest {
 	/** The partner announces that it has these journals up to this batch, and proofs of these forks. */
 	announce(from: Partner, keys: readonly string[] = [], seq = 1, forks: readonly string[] = []): void {
 		const heads = keys.map((key) => headOf(key, seq, hashOf(key, seq)));
-		this.do(() => this.journals.have(this.now, from, { heads, forks }));
+		this.do(() => this.journals.onHave(this.now, from, { heads, forks }));
 	}
 
 	/** The partner sends these batches. */
 	deliver(from: Partner, batches: readonly Batch[]): void {
-		this.do(() => this.journals.fetcher.received(this.now, from, batches));
+		this.do(() => this.journals.fetcher.onResult(this.now, from, batches));
 	}
 
 	/** From now on partners deliver all batches that are requested. */
@@ -115,7 +113,7 @@ export class JournalsUnderTest {
 		this.onOutput = (output) => {
 			for (const { to, data } of messagesIn([output], "WANT")) {
 				const batches = data.flatMap(([key, from, count]) => Array.from({ length: count }, (_, index) => batchOf(key, from + index)));
-				this.journals.fetcher.received(this.now, to[0]!, batches);
+				this.journals.fetcher.onResult(this.now, to[0]!, batches);
 			}
 		};
 	}
@@ -125,7 +123,7 @@ export class JournalsUnderTest {
 		const before = this.outputs.length;
 		for (const end = this.now + ms; this.now < end;) {
 			this.now = Math.min(end, this.now + everyMs);
-			this.do(() => this.journals.wake(this.now));
+			this.do(() => this.journals.onTimer(this.now));
 		}
 		return this.outputs.slice(before);
 	}

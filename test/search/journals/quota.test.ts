@@ -27,7 +27,7 @@ class Flooded extends JournalsUnderTest {
 
 	trust(key: string, level: TrustLevel): void {
 		const journal = this.admit(key);
-		if (journal.trust !== level) this.do(() => this.journals.trust(journal, level));
+		if (journal.trust !== level) this.do(() => this.journals.setTrust(journal, level));
 	}
 
 	/** The partner announces endless journals of these keys for this time. Returns the bytes that are stored of each. */
@@ -82,7 +82,7 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	// Each deletion is reported once, so that the search and the database delete the journal too.
 	const gone = node.all("deleted").flatMap(({ journals }) => journals.map(({ key }) => key));
 	expect(new Set(gone).size).toBe(gone.length);
-	expect(node.all("store").flatMap(({ change: kept }) => kept.dropKeys ?? [])).toEqual(gone);
+	expect(node.all("store").flatMap(({ change }) => change.dropKeys ?? [])).toEqual(gone);
 });
 
 test("the journals of untrusted keys stay within a common limit, and a deleted one is fetched again only when it has new batches", () => {

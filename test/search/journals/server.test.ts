@@ -41,12 +41,12 @@ class ServerUnderTest {
 			hash: "hash",
 			bytes: MAX_BATCHES_PER_WANT * MAX_BATCH_BYTES,
 		}));
-		this.#journals.remember(0, { journals, forks: [], needsRecovery: false, unwritten: [] });
-		for (let link = 1; link <= links; link++) this.#journals.partners.linked({ link, peer: link });
+		this.#journals.restore(0, { journals, forks: [], needsRecovery: false, unwritten: [] });
+		for (let link = 1; link <= links; link++) this.#journals.partners.add({ link, peer: link });
 	}
 
 	ask(link: number, wants: readonly Want[]): void {
-		this.#journals.server.wanted(this.clock.now, { link, peer: link }, wants);
+		this.#journals.server.onWant(this.clock.now, { link, peer: link }, wants);
 	}
 
 	/** How many batches the link has received. */
@@ -59,14 +59,14 @@ class ServerUnderTest {
 		const { clock } = this;
 		for (const end = clock.now + forMs; clock.now < end; clock.runUntil(Math.min(end, clock.now + 250))) {
 			for (const link of asking) this.ask(link, GREEDY);
-			this.#journals.wake(clock.now);
+			this.#journals.onTimer(clock.now);
 		}
 	}
 
 	#perform(output: JournalsOutput): void {
 		for (const { to, data } of messagesIn([output], "RESULT")) this.given.set(to[0]!.link, this.of(to[0]!.link) + data.length);
 		if (output.type === "await-drain" && this.#taking.has(output.link))
-			this.clock.in(READ_MS, () => this.#journals.server.drained(this.clock.now, output.link));
+			this.clock.in(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
 	}
 }
 

@@ -34,7 +34,7 @@ function after(...records: readonly (readonly [key: number, record: ResultRecord
 const none = { agrees: [], contradicts: [], wrongKeys: [] };
 
 describe("a new record", () => {
-	it("settles the exponent only if its key is trusted", () => {
+	it("resolves the exponent only if its key is trusted", () => {
 		expect(after([1, ll(RIGHT)])).toEqual({ state: "tested", effect: { type: "first", ...none } });
 		expect(after([6, ll(RIGHT)])).toEqual({ state: "open", effect: { type: "first", ...none } });
 		expect(after([1, ll(ZERO)])).toEqual({ state: "prime", effect: { type: "first", ...none } });
@@ -146,7 +146,7 @@ describe("a node that can test the exponent soon", () => {
 	});
 });
 
-describe("a node that would need long for a test", () => {
+describe("a node for which a test would take long", () => {
 	const OWN = 5;
 	const evaluated = (...records: readonly (readonly [key: number, record: ResultRecord])[]): readonly [string, unknown] => {
 		const known = new Knowledge({ evaluator: { own: OWN, canTestSoon: () => false } });

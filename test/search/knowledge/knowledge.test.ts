@@ -119,7 +119,7 @@ class Pair {
 		const [start, end] = [this.#start, this.#start + 2 * WIDTH];
 		for (const exponent of within({ start, end })) expect(known.state(exponent), String(exponent)).toBe(oracle.state(exponent));
 		expect(known.frontier).toBe(oracle.frontier(end));
-		expect(known.isSettled).toBe(oracle.frontier(end) === null);
+		expect(known.isResolved).toBe(oracle.frontier(end) === null);
 		const blocks = oracle.openBlocks(end);
 		expect(known.openBlocks(blocks.length, () => false)).toEqual(blocks);
 		expect(known.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(known.openBlocks(2, () => false).slice(1));
@@ -139,7 +139,7 @@ class Pair {
 }
 
 describe("Knowledge", () => {
-	it("has the same answers as the simple model after any sequence of changes", async () => {
+	it("gives the same answers as the simple model after any sequence of changes", async () => {
 		await fc.assert(
 			fc.property(ranges, fc.array(steps, { maxLength: 60 }), (range, taken) => {
 				const pair = new Pair(range);
@@ -196,11 +196,11 @@ describe("Knowledge", () => {
 		expect(known.frontier).toBe(high);
 	});
 
-	it("reports a bounded range as settled only when all of it was checked", () => {
+	it("reports a bounded range as resolved only when all of it was checked", () => {
 		const known = new Knowledge({ from: 100_000, to: 200_000 });
-		expect(known.isSettled).toBe(false);
+		expect(known.isResolved).toBe(false);
 		for (const exponent of primesBetween(100_000, 200_001)) if (!refutes(exponent)) known.setOwnResult(exponent, false);
-		expect(known.isSettled).toBe(true);
+		expect(known.isResolved).toBe(true);
 		expect(known.frontier).toBeNull();
 		expect(known.openBlocks(10, () => false)).toEqual([]);
 	});

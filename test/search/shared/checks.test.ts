@@ -5,9 +5,6 @@ import { Checks } from "../../../src/search/shared/checks.ts";
 
 /** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;
-const OF_TRUSTED = { isOfUntrusted: false, isOfMany: false };
-const OF_UNTRUSTED = { isOfUntrusted: true, isOfMany: false };
-const OF_MANY = { isOfUntrusted: false, isOfMany: true };
 
 function newChecks(trustedAtWork = 0, search = { frontier: 5_000 }): Checks {
 	return new Checks({
@@ -17,13 +14,13 @@ function newChecks(trustedAtWork = 0, search = { frontier: 5_000 }): Checks {
 		trust: { isUntrusted: (key) => key >= UNTRUSTED, confirmed: () => 0 },
 		frontier: () => search.frontier,
 		isTestedHere: () => false,
-		trustedAtWork: () => trustedAtWork,
+		activeTrustedCount: () => trustedAtWork,
 	});
 }
 
 /** The key publishes a new residue. */
 function publish(checks: Checks, key: number, exponent: number, res64 = "A".repeat(16)): void {
-	checks.received(0, key, { kind: "LL", exponent, res64, shift: 0 });
+	checks.onResult(0, key, { kind: "LL", exponent, res64, shift: 0 });
 }
 
 test("tests of an untrusted key replace double checks of trusted keys", () => {
@@ -59,10 +56,10 @@ test("results far above the search are checked only when it comes near", () => {
 	expect(checks.next(0)).toEqual({ exponent: 200_000_000, reason: "double-check" });
 });
 
-test.each([OF_TRUSTED, OF_UNTRUSTED])("disputes far above the search do not delay other disputes: %o", (dispute) => {
+test.each(["two-trusted", "untrusted"] as const)("disputes far above the search do not delay other disputes: %o", (dispute) => {
 	const checks = newChecks(0, { frontier: 1_000_000 });
-	for (let disputed = 0; disputed < 10_000; disputed++) checks.disputed(0, 200_000_000 + disputed, dispute);
-	expect(checks.disputed(0, 1_000_003, dispute)).toBe(true);
+	for (let disputed = 0; disputed < 10_000; disputed++) checks.addDispute(0, 200_000_000 + disputed, dispute);
+	expect(checks.addDispute(0, 1_000_003, dispute)).toBe(true);
 	checks.queueDisputes(0, () => true);
 	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "dispute" });
 	expect(checks.next(0)).toBeUndefined();
@@ -70,7 +67,9 @@ test.each([OF_TRUSTED, OF_UNTRUSTED])("disputes far above the search do not dela
 
 test("a dispute among many trusted keys is reported once, however many records follow", () => {
 	const checks = newChecks();
-	const reported = [OF_UNTRUSTED, OF_TRUSTED, OF_MANY, OF_MANY, OF_TRUSTED].map((dispute) => checks.disputed(0, 5_003, dispute));
+	const reported = (["untrusted", "two-trusted", "many-trusted", "many-trusted", "two-trusted"] as const).map((dispute) =>
+		checks.addDispute(0, 5_003, dispute),
+	);
 	expect(reported).toEqual([true, true, false, false, false]);
 });
 
@@ -80,7 +79,7 @@ test("false primes and contradicting results of new keys take only a small part 
 	let tested = 0;
 	for (let key = UNTRUSTED; key < 1_000; key++) {
 		publish(checks, key, 1_000_003 + key, "0".repeat(16));
-		checks.disputed(0, 1_010_003 + key, OF_UNTRUSTED);
+		checks.addDispute(0, 1_010_003 + key, "untrusted");
 	}
 	for (let now = 0; now < 100 * TEST_MS; now += 1_000) {
 		checks.queueDisputes(now, () => true);

@@ -28,19 +28,19 @@ class EvidenceUnderTest {
 		isFactor: () => false,
 		emit: () => {},
 		journals: this.#journals,
-		trustedAtWork: () => 0,
-		atWork: () => [],
+		activeTrustedCount: () => 0,
+		activeKeys: () => [],
 	});
 
 	test(...exponents: readonly number[]): Consequences {
 		const records = exponents.map((exponent) => ({ kind: "LL", exponent, res64: TRUE, shift: 0 }) as const);
-		return this.evidence.takeOwn(0, records);
+		return this.evidence.addOwnResults(0, records);
 	}
 
 	publish(key: string, exponents: readonly number[], res64 = TRUE, now = 0): void {
 		const journal = this.journalOf(key);
 		const records = exponents.map((exponent): WireRecord => [exponent, "L", res64, 1]);
-		this.evidence.takeBatch(now, journal, { key, seq: journal.seq + 1, prev: "", time: 0, records, sig: "" });
+		this.evidence.addBatch(now, journal, { key, seq: journal.seq + 1, prev: "", time: 0, records, sig: "" });
 	}
 
 	journalOf(key: string): Journal {
@@ -70,11 +70,11 @@ test("a result counts once, however many keys confirm it", () => {
 	expect(["A", "B", "C", "D", "liar"].filter((key) => node.isTrusted(key))).toEqual(["A", "B", "C", "D"]);
 });
 
-test("when a key becomes trusted, all its exponents are settled, even those for which another untrusted key had a result before", () => {
+test("when a key becomes trusted, all its exponents are resolved, even those for which another untrusted key had a result before", () => {
 	const node = new EvidenceUnderTest();
 	node.publish("other", [contested]);
 	node.publish("honest", [contested, ...tested]);
-	expect(node.test(...tested).settled).toContain(contested);
+	expect(node.test(...tested).resolved).toContain(contested);
 });
 
 test("a key whose result a newly trusted key contradicts is not trusted because of that key", () => {
@@ -103,7 +103,7 @@ test("the claim of a rejected key postpones nothing, and neither does the next c
 	const node = new EvidenceUnderTest();
 	node.publish("liar", [contested, last]);
 	node.test(last);
-	node.evidence.forked(node.journalOf("liar"));
+	node.evidence.onFork(node.journalOf("liar"));
 	node.publish("B", [contested]);
 	expect(node.evidence.postponed.has(0, contested)).toBe(false);
 });

@@ -2,7 +2,7 @@
 import { beforeEach, expect, it } from "vitest";
 import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
-import { keyHash, weight } from "../../../src/search/blocks.ts";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
 
 const NOTHING = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [], lease: null };
 const PARTNER = { link: 1, peer: 1 };
@@ -83,23 +83,23 @@ it("a finder that becomes trusted later is preferred to an untrusted key that le
 	lease("thief", BLOCK);
 	lease("finder", BLOCK);
 	search.finders.claimed(now, BLOCK);
-	search.evidence.remember([search.journals.table.find("finder")!.number], []);
+	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted key cannot take the credit from a new one by leasing the same exponent later", () => {
 	for (const key of ["finder", "thief"]) lease(key, BLOCK);
 	const [finder, thief] = ["finder", "thief"].map((key) => search.journals.table.find(key)!.number);
-	search.evidence.remember([thief!], []);
+	search.evidence.restoreTrust([thief!], []);
 	search.finders.claimed(now, BLOCK);
-	search.evidence.remember([finder!], []);
+	search.evidence.restoreTrust([finder!], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted finder is named even if many untrusted keys had leased the exponent before", () => {
 	for (let index = 0; index < 20; index++) lease(`untrusted ${index}`, BLOCK);
 	lease("finder", BLOCK);
-	search.evidence.remember([search.journals.table.find("finder")!.number], []);
+	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
 	search.finders.claimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("untrusted 0", BLOCK));
 });
@@ -107,7 +107,7 @@ it("a trusted finder is named even if many untrusted keys had leased the exponen
 it("an untrusted finder is named beside the trusted keys that had leased the exponent", () => {
 	const trusted = ["trusted 1", "trusted 2", "trusted 3"];
 	for (const key of [...trusted, "finder"]) lease(key, BLOCK);
-	search.evidence.remember(
+	search.evidence.restoreTrust(
 		trusted.map((key) => search.journals.table.find(key)!.number),
 		[],
 	);
@@ -120,7 +120,7 @@ it("a node that leased the same exponent names the finder, not itself", () => {
 	const [own] = search.scheduler.own.blocks;
 	// The node does not give up a block to a key with a lower weight.
 	const finder = Array.from({ length: 20 }, (_, key) => `finder ${key}`).find(
-		(key) => weight(keyHash(key), own!) < weight(keyHash("own"), own!),
+		(key) => weight(fnv1a(key), own!) < weight(fnv1a("own"), own!),
 	)!;
 	lease(finder, own!);
 	expect(search.scheduler.own.has(own!)).toBe(true);
@@ -131,14 +131,14 @@ it("a node that leased the same exponent names the finder, not itself", () => {
 
 it("a node keeps the credit for a find that it made alone, unless a trusted key found the same prime", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
-	search.finders.proved(BLOCK, true);
+	search.finders.onPrimeProved(BLOCK, true);
 	meet();
 	lease("another", 2 * BLOCK);
 	const { number } = search.journals.table.find("another")!;
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
 	expect(scoreOf("own", BLOCK)).toBeGreaterThan(scoreOf("another", BLOCK));
 	// Both found it: all nodes that trust both credit the lower id.
-	search.evidence.remember([number], []);
+	search.evidence.restoreTrust([number], []);
 	expect(scoreOf("own", BLOCK)).toBe(scoreOf("another", BLOCK));
 });
 
@@ -151,7 +151,7 @@ it("a new node relies on the leases that it received until other journals say wh
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 	lease("witness", 2 * BLOCK);
 	const { number } = search.journals.table.find("witness")!;
-	search.evidence.remember([number], []);
+	search.evidence.restoreTrust([number], []);
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
 	expect(scoreOf("finder", BLOCK)).toBe(0);
 	expect(scoreOf("another", BLOCK)).toBeGreaterThan(0);

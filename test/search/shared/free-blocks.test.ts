@@ -3,18 +3,18 @@ import { assert, nat, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type FreeBlock, chooseBlocks } from "../../../src/search/shared/free-blocks.ts";
 
-/** 40 blocks. leasesFree: how long each has been free; null if untrusted keys hold it. */
-function windowOf(leasesFree: (block: number) => number | null): FreeBlock[] {
+/** 40 blocks. age: how long each has been free; null if untrusted keys hold it. */
+function windowOf(age: (block: number) => number | null): FreeBlock[] {
 	const starts = Array.from({ length: 40 }, (_, place) => 8 * place);
 	return starts.map((start) => ({
 		start,
 		end: start + 8,
 		open: [start + 1],
-		leasesFree: leasesFree(start),
+		age: age(start),
 	}));
 }
 
-const choice = { seconds: 3, blocks: 3, secondsPerTest: () => 1 };
+const choice = { seconds: 3, maxBlocks: 3, secondsPerTest: () => 1 };
 
 describe("the choice of blocks", () => {
 	it("prefers blocks that have been free for the duration of a lease", async () => {

@@ -23,7 +23,7 @@ describe("leases", () => {
 					now += after;
 					leases.expire(now);
 					const isNew = number > (latest.get(key)?.number ?? 0);
-					expect(leases.received(now, key, { key: "", number, cells, seconds, sig: "" })).toBe(isNew);
+					expect(leases.add(now, key, { key: "", number, cells, seconds, sig: "" })).toBe(isNew);
 					if (isNew) latest.set(key, { number, cells, until: now + seconds * 1_000 });
 					const live = [...latest].filter(([, { until }]) => until > now);
 					for (let block = 0; block < BLOCKS; block++) {

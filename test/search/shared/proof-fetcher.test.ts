@@ -1,7 +1,7 @@
 // Tests that proof files are fetched at the same time, and that slow partners are replaced. It runs in virtual time, and partners are functions.
 import { expect, it } from "vitest";
 import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../../src/search/limits.ts";
-import { charactersOf, type NamedProof } from "../../../src/search/payloads.ts";
+import { base64Length, type PublishedProof } from "../../../src/search/payloads.ts";
 import { Partners } from "../../../src/search/journals/partners.ts";
 import type { Partner } from "../../../src/search/shared/events.ts";
 import { JournalTable } from "../../../src/search/journals/journal-table.ts";
@@ -16,31 +16,35 @@ const TICK_MS = 1_000;
 /** The usual size for tests of some minutes. */
 const BYTES = 400 * PROOF_PIECE_BYTES;
 
-function proof(exponent: number): NamedProof {
+function proof(exponent: number): PublishedProof {
 	return { exponent, power: 8, bytes: BYTES, hash: `proof ${exponent}` };
 }
 
 /** The result for each exponent, "fetched" or "failed", and its time. */
-function fetched(partners: readonly PlayedPartner[], proofs: readonly NamedProof[], forMs: number): Map<number, readonly [string, number]> {
+function fetched(
+	partners: readonly PlayedPartner[],
+	proofs: readonly PublishedProof[],
+	forMs: number,
+): Map<number, readonly [string, number]> {
 	const clock = new Clock();
 	const ends = new Map<number, readonly [string, number]>();
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	for (const link of partners.keys()) journals.partners.received(journals.partners.linked({ link, peer: link }), { heads: [], forks: [] });
+	for (const link of partners.keys()) journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	const emit = (output: SharedOutput): void => {
 		if (output.type === "check-proof") ends.set(output.exponent, ["fetched", clock.now]);
 		if (output.type !== "send" || output.payload.msg_type !== "PIECE") return;
 		const { data: piece } = output.payload;
 		const [to] = output.to as [Partner];
 		const afterMs = partners[to.link]!(piece.hash);
-		const bytes = "x".repeat(afterMs === undefined ? 0 : charactersOf(PROOF_PIECE_BYTES));
-		if (afterMs !== null) clock.in(afterMs ?? 1, () => fetcher.received(clock.now, to, { ...piece, bytes }));
+		const bytes = "x".repeat(afterMs === undefined ? 0 : base64Length(PROOF_PIECE_BYTES));
+		if (afterMs !== null) clock.in(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
 	};
 	const onFailure = (now: number, exponent: number): void => void ends.set(exponent, ["failed", now]);
 	const fetcher = new ProofFetcher({ emit, journals, random: () => 0 }, onFailure);
-	for (const each of proofs) fetcher.begin(clock.now, each);
+	for (const each of proofs) fetcher.start(clock.now, each);
 	while (clock.now < forMs) {
 		clock.runUntil(clock.now + TICK_MS);
-		fetcher.wake(clock.now);
+		fetcher.onTick(clock.now);
 	}
 	return ends;
 }
@@ -73,12 +77,12 @@ it("a partner that is too slow is replaced by another one that has the file", ()
 it("what has arrived of a file is deleted if the last partner stops in the middle", () => {
 	const outputs: SharedOutput[] = [];
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	const partner = journals.partners.linked({ link: 0, peer: 0 });
-	journals.partners.received(partner, { heads: [], forks: [] });
+	const partner = journals.partners.add({ link: 0, peer: 0 });
+	journals.partners.onHave(partner, { heads: [], forks: [] });
 	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, random: () => 0 }, () => {});
 	const { hash } = proof(3);
-	fetcher.begin(0, proof(3));
-	fetcher.received(1, partner, { hash, at: 0, bytes: "x".repeat(charactersOf(PROOF_PIECE_BYTES)) });
-	fetcher.received(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
+	fetcher.start(0, proof(3));
+	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });
+	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
 	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash });
 });

@@ -1,0 +1,27 @@
+// Schedules an action that is requested often but should run rarely, such as sending announcements. The action is due a short delay after the first
+// request, so that later requests share it, and never sooner than a minimum interval after its last run. The owner watches `dueAt` and runs the action.
+
+export interface Timing {
+	readonly delayMs: number;
+	readonly minIntervalMs: number;
+}
+
+export class Throttle {
+	readonly #timing: Timing;
+	#lastRunAt = Number.NEGATIVE_INFINITY;
+	/** Infinity while the action is not requested. */
+	dueAt = Number.POSITIVE_INFINITY;
+
+	constructor(timing: Timing) {
+		this.#timing = timing;
+	}
+
+	request(now: number): void {
+		this.dueAt = Math.min(this.dueAt, Math.max(now + this.#timing.delayMs, this.#lastRunAt + this.#timing.minIntervalMs));
+	}
+
+	onRun(now: number): void {
+		this.dueAt = Number.POSITIVE_INFINITY;
+		this.#lastRunAt = now;
+	}
+}
