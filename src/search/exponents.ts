@@ -1,5 +1,5 @@
 // Number theory for choosing exponents. The main part is the quick check: 2^p - 1 can only be prime if p is prime and 2^p - 1 has no small factor of the
-// form 2kp + 1. The check never rules out a prime, and takes about 2 us for an exponent that the engine can test, and less than 1 ms for any safe integer.
+// form 2kp + 1. The check never rules out a prime, and takes about 2 us for an exponent that the engine can test, and about 1 ms for the largest safe integers.
 // The file also has a primality test for exponents, a Lucas-Lehmer test for small ones, the check of a factor, and the list of known Mersenne primes.
 
 /** The largest exponent that the engine's transforms can test. */
