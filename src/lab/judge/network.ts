@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { CommandError } from "../../cli/endings.ts";
 import type { LogEntry, MessageEntry } from "../../http/contract.ts";
 import { dealPorts } from "../../platform/free-ports.ts";
 import { nodesCutOffFrom } from "../cluster/conditions.ts";
@@ -68,10 +69,6 @@ const LEVELS = {
 		flood: "all, 0.3 s, 18.2 messages",
 	},
 };
-
-export class NetworkFailure extends Error {
-	override readonly name = "NetworkFailure";
-}
 
 interface NetworkOptions {
 	/** Starts one node. May contain {port}, {peers} and {folder}. */
@@ -182,7 +179,7 @@ class TestNetwork {
 		if (await Promise.race([program.listening, sleep(this.#options.startWithinMs, false, { ref: false })])) return;
 		program.kill();
 		const { stderrTail } = await program.ended;
-		throw new NetworkFailure(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());
+		throw new CommandError(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());
 	}
 
 	async #reportCrash(id: number, program: Program): Promise<void> {

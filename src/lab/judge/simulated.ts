@@ -4,18 +4,19 @@
 import type { Respond } from "../../protocol/respond.ts";
 import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
-import type { LinkOpened } from "../../protocol/events.ts";
-import { parseMessage, type Received } from "../../protocol/messages/parse.ts";
+import { parseMessage } from "../../protocol/messages/parse.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { type Host, Connections } from "../../simulation/connections.ts";
 import { SimulatedNode } from "../../simulation/network.ts";
 import { Chance } from "../../simulation/random.ts";
 import type { CheckId } from "./checks.ts";
-import type { Connection, NodeUnderTest, TrialDependencies } from "./dependencies.ts";
+import type { Connection, TrialDependencies } from "./dependencies.ts";
 import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_TIMEOUT_MS } from "./trial.ts";
 
 const HOST = "127.0.0.1";
 const FIRST_PORT = 20_000;
+/** Each message is delayed by a random time of up to MAX_DELAY_MS. The seed is fixed, so a function always gets the same verdict. */
+const SEED = 7;
 const MAX_DELAY_MS = 2;
 /** Longer than over TCP: here polling costs real time, whereas waiting is free. */
 const POLL_INTERVAL_MS = 50;
@@ -28,6 +29,9 @@ const PERIODS = {
 	"generate-every": TIMING.generateEveryMs,
 };
 
+type FakeHost = Host & { openLinks: number };
+type Listener<T> = (value: T) => void;
+
 export interface SimulatedOutcome {
 	readonly outcome: Outcome;
 	/** The id of the node under test. */
@@ -35,13 +39,13 @@ export interface SimulatedOutcome {
 }
 
 /**
- * Runs each scenario against its own node. If a scenario ends early, its remaining checks are missing from the result. Scenarios that send partial lines
- * or invalid bytes cannot be used here, because simulated connections carry whole messages.
+ * Runs each scenario against its own node, which uses the built-in function if `respond` is undefined. If a scenario ends early, its remaining checks
+ * are missing from the result. Simulated connections carry whole messages, so scenarios that send partial lines or invalid bytes cannot be used.
  */
 export async function judgeFunction(respond: Respond | undefined, scenarios: readonly Scenario[]) {
 	const outcomes = new Map<CheckId, SimulatedOutcome>();
 	const clock = new Clock();
-	const machine = new SimulatedMachine(clock, respond);
+	const machine = onSimulatedMachine(clock, respond);
 	const trials = scenarios.map(async (scenario, index) => {
 		const firstPort = FIRST_PORT + index * PORTS_PER_TRIAL;
 		const onOutcome = (id: CheckId, outcome: Outcome): void => void outcomes.set(id, { outcome, id: trial.id });
@@ -77,96 +81,60 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 }
 
 /** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
-class SimulatedMachine implements TrialDependencies {
-	readonly pollIntervalMs = POLL_INTERVAL_MS;
-	readonly #clock: Clock;
-	readonly #respond: Respond | undefined;
-	readonly #chance = new Chance(7);
-	readonly #connections: Connections;
-	#nextMessageId = 1;
-
-	constructor(clock: Clock, respond: Respond | undefined) {
-		this.#clock = clock;
-		this.#respond = respond;
-		this.#connections = new Connections(clock, this.#chance, true);
-		this.#connections.mostDelayMs = MAX_DELAY_MS;
-	}
-
-	readonly now = (): number => this.#clock.now;
-
-	readonly sleep = (ms: number): Promise<void> => new Promise((resolve) => this.#clock.in(ms, resolve));
-
-	readonly connect = (port: number): Promise<Connection> =>
-		new Promise((resolve, reject) => {
-			// No node connects to this port, so its number does not matter.
-			const host = new FakeHost(0, this.#connections, resolve, (reason) => reject(new NotReached(`the node is unreachable: ${reason}`)));
-			this.#connections.dial(host, `${HOST}:${port}`);
-		});
-
-	readonly listen = async (port: number, onConnection: (connection: Connection) => void): Promise<() => void> => {
-		const host = new FakeHost(port, this.#connections, onConnection);
-		this.#connections.attach(host);
-		// The simulation refuses connections to a host that has too many links, which is how this one stops listening.
-		return () => void (host.openLinks = Number.POSITIVE_INFINITY);
+function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDependencies {
+	const chance = new Chance(SEED);
+	const connections = new Connections(clock, chance, true);
+	connections.mostDelayMs = MAX_DELAY_MS;
+	let nextMessageId = 1;
+	return {
+		now: () => clock.now,
+		sleep: (ms) => new Promise((resolve) => clock.in(ms, resolve)),
+		pollIntervalMs: POLL_INTERVAL_MS,
+		connect: (port) =>
+			new Promise((resolve, reject) => {
+				const onRefused = (reason: string): void => reject(new NotReached(`the node is unreachable: ${reason}`));
+				// This host only dials, so its own port does not matter.
+				connections.dial(createFakeHost(0, connections, resolve, onRefused), `${HOST}:${port}`);
+			}),
+		listen: async (port, onConnection) => {
+			const host = createFakeHost(port, connections, onConnection);
+			connections.attach(host);
+			// The simulation refuses connections to a host that has too many links, which is how this one stops listening.
+			return () => void (host.openLinks = Number.POSITIVE_INFINITY);
+		},
+		start: (port, peers) => {
+			const options = { id: port, peers: peers.map((peer) => `${HOST}:${peer}`), primeTtl: PRIME_TTL, firstMessageId: nextMessageId };
+			nextMessageId += MESSAGE_IDS_PER_START;
+			const node = new SimulatedNode(options, { clock, chance, connections, respond, onPassed: () => {} });
+			node.start();
+			return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
+		},
+		canConnect: async (port) => connections.hostAt(port)?.isUp === true,
+		explainUnreachable: async (port, when) => `nothing listens on port ${port} ${when}`,
 	};
-
-	readonly start = (port: number, peers: readonly number[]): NodeUnderTest => {
-		const options = { id: port, peers: peers.map((peer) => `${HOST}:${peer}`), primeTtl: PRIME_TTL, firstMessageId: this.#nextMessageId };
-		this.#nextMessageId += MESSAGE_IDS_PER_START;
-		const node = new SimulatedNode(options, {
-			clock: this.#clock,
-			chance: this.#chance,
-			connections: this.#connections,
-			respond: this.#respond,
-			onPassed: () => {},
-		});
-		node.start();
-		return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
-	};
-
-	readonly canConnect = async (port: number): Promise<boolean> => this.#connections.hostAt(port)?.isUp === true;
-
-	readonly explainUnreachable = async (port: number, when: string): Promise<string> => `nothing listens on port ${port} ${when}`;
 }
 
-/** The judge's end of simulated connections. Fake peers read and write bytes, while the simulation carries parsed messages, so this class converts. */
-class FakeHost implements Host {
-	readonly port: number;
-	readonly incarnation = 1;
-	readonly isUp = true;
-	openLinks = 0;
-	readonly #connections: Connections;
-	readonly #onOpen: (connection: Connection) => void;
-	readonly #onRefused: ((reason: string) => void) | undefined;
-	readonly #readers = new Map<number, { readonly onBytes: (bytes: Uint8Array) => void; readonly onEnd: () => void }>();
-
-	constructor(port: number, connections: Connections, onOpen: (connection: Connection) => void, onRefused?: (reason: string) => void) {
-		this.port = port;
-		this.#connections = connections;
-		this.#onOpen = onOpen;
-		this.#onRefused = onRefused;
-	}
-
-	opened({ link }: LinkOpened): void {
-		this.#onOpen({
-			read: (onBytes, onEnd) => void this.#readers.set(link, { onBytes, onEnd }),
-			write: (bytes) => {
-				const text = typeof bytes === "string" ? bytes : new TextDecoder().decode(bytes);
-				for (const line of text.split("\n")) if (line !== "") this.#connections.send(link, parseMessage(line));
-			},
-			close: () => this.#connections.hangUp(link, "closed"),
-		});
-	}
-
-	dialFailed(_address: string, reason: string): void {
-		this.#onRefused?.(reason);
-	}
-
-	received(link: number, received: Received): void {
-		if (received.kind === "message") this.#readers.get(link)?.onBytes(new TextEncoder().encode(`${JSON.stringify(received.message)}\n`));
-	}
-
-	closed(link: number): void {
-		this.#readers.get(link)?.onEnd();
-	}
+/** The judge's end of simulated connections. Fake peers read and write bytes, while the simulation carries parsed messages, so this host converts. */
+function createFakeHost(port: number, connections: Connections, onOpen: Listener<Connection>, onRefused?: Listener<string>): FakeHost {
+	const readers = new Map<number, { readonly onBytes: (bytes: Uint8Array) => void; readonly onEnd: () => void }>();
+	const connectionOf = (link: number): Connection => ({
+		read: (onBytes, onEnd) => void readers.set(link, { onBytes, onEnd }),
+		write: (bytes) => {
+			const text = typeof bytes === "string" ? bytes : new TextDecoder().decode(bytes);
+			for (const line of text.split("\n")) if (line !== "") connections.send(link, parseMessage(line));
+		},
+		close: () => connections.hangUp(link, "closed"),
+	});
+	return {
+		port,
+		incarnation: 1,
+		isUp: true,
+		openLinks: 0,
+		opened: ({ link }) => onOpen(connectionOf(link)),
+		dialFailed: (_address, reason) => onRefused?.(reason),
+		received: (link, parsed) => {
+			if (parsed.kind === "message") readers.get(link)?.onBytes(new TextEncoder().encode(`${JSON.stringify(parsed.message)}\n`));
+		},
+		closed: (link) => readers.get(link)?.onEnd(),
+	};
 }

@@ -73,10 +73,8 @@ export class Programs {
 		createInterface({ input: child.stdout }).on("line", (line) => events.onLog?.(line));
 		const node = this.relay.join(id, String(id), (event) => this.#translator.deliver(event), events.onHeld);
 		const ended = waitForExit(child, events.onStderr).finally(() => this.relay.leave(id));
-		const slowStartTimer = setTimeout(
-			async () => this.#options.warn(`node ${id}: ${await explainUnreachable(port, "yet")}`),
-			SLOW_START_MS,
-		);
+		const warnOfSlowStart = async (): Promise<void> => this.#options.warn(`node ${id}: ${await explainUnreachable(port, "yet")}`);
+		const slowStartTimer = setTimeout(warnOfSlowStart, SLOW_START_MS);
 		const listening = waitUntilListening(child, port).finally(() => clearTimeout(slowStartTimer));
 		return { node, pid: child.pid ?? 0, listening, ended, stop: () => child.kill("SIGTERM"), kill: () => child.kill("SIGKILL") };
 	}

@@ -131,7 +131,7 @@ async function assertIgnores(trial: Trial, corruptions: readonly Corruption[]): 
 	for (const corrupt of corruptions) {
 		const link = await trial.connect();
 		const bytes = corrupt(link.createMessage("PING"));
-		link.write(bytes, bytes.toString("latin1").trimEnd());
+		link.write(bytes, Buffer.from(bytes).toString("latin1").trimEnd());
 		await trial.wait(QUIET_MS);
 		await assertStillAnswers(trial, link);
 		assert(link.messages("PONG").length === 0, "the node answered it", ...transcriptOf(link, trial));
