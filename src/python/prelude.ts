@@ -27,17 +27,7 @@ _clock = sys.modules["time"] = _Clock()
 # RECEIVED_MESSAGES is cleared at this size to bound its memory. No duplicate is missed: handle() restores the entry of the current message.
 _MAX_SEEN_MESSAGES = 20000
 
-# syntax.ts rewrites literals with unpacking, such as [*a, b], to calls of these four functions.
-def _list(*items):
-    return list(items)
-
-def _tuple(*items):
-    return items
-
-def _set(*items):
-    return set(items)
-
-def _dict(*parts):
+def _merge_dicts(*parts):
     merged = {}
     for part in parts:
         merged.update(part)
@@ -75,7 +65,8 @@ class _Node:
             "STATE": state, "RECEIVED_MESSAGES": self.seen, "LOGS": [], "time": _clock, "json": json,
             "update_last_heard_from": update_last_heard_from, "send_message_to": send_message_to,
             "log_message": lambda message, received=False: None, "log_error": lambda error: None,
-            "_list": _list, "_tuple": _tuple, "_set": _set, "_dict": _dict,
+            # syntax.ts rewrites literals with unpacking, such as [*a, b], to calls of these four functions.
+            "_list": lambda *items: list(items), "_tuple": lambda *items: items, "_set": lambda *items: set(items), "_dict": _merge_dicts,
         }
         namespace = dict(provided, __name__="respond")
         exec(code, namespace)
