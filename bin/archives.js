@@ -29,7 +29,7 @@ here=$(dirname "$(readlink -f "$0")")
 LD_LIBRARY_PATH="$here/lib\${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" exec "$here/node" "$here/bin/SCRIPT" "$@"
 `;
 const WINDOWS_LAUNCHER = `@echo off\r\n"%~dp0node.exe" "%~dp0bin\\SCRIPT" %*\r\n`;
-/** The launcher scripts of an archive, and the file in bin/ that each runs. On Windows `start` keeps its window open at the end, so that a user who double-clicked it can read the output. */
+/** The launcher scripts of an archive, and the file in bin/ that each runs. */
 const LAUNCHERS = { "gimps-node": "gimps-node.js", start: "ask.js" };
 
 rmSync(FOLDER, { recursive: true, force: true });
@@ -52,6 +52,7 @@ for (const os of ["linux", "win32"]) {
 	chmodSync(join(staging, node), 0o755);
 	for (const [launcher, script] of Object.entries(LAUNCHERS)) {
 		let text = (isWindows ? WINDOWS_LAUNCHER : LINUX_LAUNCHER).replace("SCRIPT", script);
+		// Keeps the window open at the end, so that a user who double-clicked the script can read its output.
 		if (isWindows && launcher === "start") text += "pause\r\n";
 		writeFileSync(join(staging, isWindows ? `${launcher}.cmd` : launcher), text, { mode: 0o755 });
 	}

@@ -29,7 +29,7 @@ const OUTPUT_OF_OTHER_STEPS = /^(kernels|page|standalone|\.built-(kernels|page|s
 /** Built-in modules that load slowly and that most commands do not use. Only functions may be imported from them. */
 const LAZY_MODULES = /(crypto|v8|vm)$/;
 
-/** Stubs out the package with which yargs measures the width of Chinese characters and emoji. It accounts for 80 % of yargs's load time, and our help is in English. */
+/** Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of yargs's load time, and our help is in English. */
 const stubStringWidth = {
 	name: "stub string-width",
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
