@@ -1,5 +1,5 @@
 // With --respond FILE, users replace the rules by which the node answers messages with a function of their own, in TypeScript, JavaScript or Python.
-// This file loadCount that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
+// This file loads that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
 // the problem is logged once, with file and line, and the message stays unanswered.
 import { readFileSync, statSync, unwatchFile, watchFile } from "node:fs";
 import { basename, extname, resolve } from "node:path";

@@ -24,7 +24,7 @@ export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | 
 }
 
 const POLICY = contentPolicy({});
-/** gossip.html simulates a network in the browser and runs code that the user types. Its policy forbids all requests, so that code cannot reach our nodes. */
+/** gossip.html simulates a network and runs code that the user types. Its policy forbids connections, so that code cannot reach our nodes. */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
 	"micropython.js": "../standalone/micropython.js",

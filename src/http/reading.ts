@@ -3,8 +3,8 @@
 import { type LinkState, NODE_STATE, type SearchState, type TestingState } from "./contract.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "./schema.ts";
 
-/** Fields that no view of the page displays. The page lists them as raw values, together with fields that it does not know. */
-const UNDISPLAYED_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
+/** The page has no view for these fields. It lists them as raw values, together with fields that it does not know. */
+const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
 export type ShownState = ReturnType<typeof readState>;
 
@@ -40,7 +40,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 		/** The fields that the node really reported, such as "name" or "search.frontier". All others have default values here. */
 		reported: new Set([...Object.keys(fields), ...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`)]),
 		/** The fields that the page lists as raw values. */
-		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || UNDISPLAYED_FIELDS.has(field)),
+		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || RAW_FIELDS.has(field)),
 	};
 }
 

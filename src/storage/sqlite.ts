@@ -48,7 +48,7 @@ export function isSqliteError(error: unknown): boolean {
 	return codeOf(error) !== undefined || isIntegerOverflow(error);
 }
 
-/** Converts errors that mean damage, or a refusal by the operating system, into a LedgerError. Returns a LedgerError as it is. Rethrows all others as bugs. */
+/** Converts damage, or a refusal by the operating system, into a LedgerError. Returns a LedgerError as it is. Rethrows all other errors as bugs. */
 export function toLedgerError(error: unknown, path: string): LedgerError {
 	if (error instanceof LedgerError) return error;
 	const code = codeOf(error);

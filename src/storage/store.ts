@@ -106,7 +106,7 @@ export class Store {
 		return { texts, bytes, remaining: [] };
 	}
 
-	/** Reads the next chunk of the records that existed at the opening. Each record is packed into PACKED_NUMBERS integers, so the chunk is cheap to transfer. */
+	/** Reads the next chunk of the records that existed at the opening. Each is packed into PACKED_NUMBERS integers, for a cheap transfer. */
 	records(afterId: number): RecordsChunk {
 		const rows = new Uint32Array((RECORDS_PER_CHUNK + MAX_RECORDS_PER_BATCH) * PACKED_NUMBERS);
 		const finders: PackedRecords["finders"][number][] = [];
