@@ -79,6 +79,8 @@ export async function listen(options: ServerOptions, answer: (request: HttpReque
 		}
 	});
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
+		// From here on node:http no longer handles errors of this socket, and an unhandled one would end the process.
+		socket.on("error", () => {});
 		const request = parseRequest(incoming);
 		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
 		if (upgrade === undefined || refusal({ ...request, method: "POST" }, options) !== null) return refuseUpgrade(socket, "403 Forbidden");
@@ -114,7 +116,7 @@ function writeResponse(response: ServerResponse, { status = 200, headers, body }
 }
 
 export function refuseUpgrade(socket: Duplex, status: string): void {
-	socket.end(`HTTP/1.1 ${status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`);
+	socket.end(`HTTP/1.1 ${status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`, () => socket.destroy());
 }
 
 function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): HttpRequest {

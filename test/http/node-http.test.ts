@@ -58,6 +58,18 @@ describe("endpoints of a node", () => {
 		await bounded.close();
 	});
 
+	test.each(["resets its connection", "never closes it"])("survive a client whose WebSocket is refused, and who then %s", async (how) => {
+		const { host, port } = new URL(http.url);
+		const socket = connect({ port: Number(port), host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {});
+		socket.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
+		expect(String(await once(socket, "data"))).toContain("403 Forbidden");
+		if (how === "resets its connection") socket.resetAndDestroy();
+		expect((await ask(`${http.url}/healthz`)).status).toBe(200);
+		// This would never resolve if the server kept the refused connection open.
+		await http.close();
+		socket.destroy();
+	});
+
 	test("answer also while there are many WebSockets", async () => {
 		const taken: Duplex[] = [];
 		const options = { host: "127.0.0.1", port: 0, view: twin, control: twin };
