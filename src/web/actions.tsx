@@ -1,71 +1,52 @@
-// The page's orders to nodes and to their cluster, and the buttons for a single node.
-import { useState } from "preact/hooks";
-import { type Fields, fieldsOf, textOf } from "../http/schema.ts";
+// The buttons on a node's card (nodes.tsx). Sleep, Wake up and Reset are commands to the node itself; Kill, Start and cutting a link go to its cluster.
+import { type SendCommand, useCommands } from "./commands.ts";
 import { network } from "./network.ts";
 import type { NodeRecord } from "./node-record.ts";
 
-/** act() sends an order and returns the answer, or null if it was not performed; fault: why the latest one was not. */
-export function useOrders() {
-	const [fault, setFault] = useState<string | null>(null);
-	const act = async (path: string): Promise<Fields | null> => {
-		try {
-			const answer = await network.order(path);
-			const fields = fieldsOf(await answer.json().catch(() => null));
-			setFault(answer.ok ? null : textOf(fields["error"], 1_000) || `the server answered ${answer.status}`);
-			return answer.ok ? fields : null;
-		} catch {
-			setFault("the server does not answer");
-			return null;
-		}
-	};
-	return { fault, setFault, act };
-}
-
-/** Sleep, wake up and reset are orders to the node itself; kill and start are orders to its cluster. */
 export function NodeButtons({ node }: { readonly node: NodeRecord }) {
-	const { fault, act } = useOrders();
-	const { id, name, state, reachable } = node;
+	const { send, error } = useCommands();
+	const { id, name, state, isReachable } = node;
 	if (id === null) return null;
-	const isAwake = state?.awake ?? true;
-	const orderNode = async (order: string): Promise<void> => {
-		if ((await act(`${id}/${order}`)) === null) return;
-		// Shows the effect at once, and not only with the node's next event.
-		const answer = await fetch(`${id}/state`).catch(() => null);
-		if (answer?.ok === true) network.apply("state", { node: node.index, state: await answer.json() });
+	const sendToNode = async (command: string): Promise<void> => {
+		if ((await send(`${id}/${command}`)) === null) return;
+		// Fetches the new state, so that the effect shows before the node's next event.
+		const response = await fetch(`${id}/state`).catch(() => null);
+		if (response?.ok === true) network.apply("state", { node: node.index, state: await response.json() });
 		network.onChange();
 	};
 	const button = (text: string, onClick: () => Promise<unknown>, isDisabled = false) => (
 		<button disabled={isDisabled} onClick={() => void onClick()}>
 			{text}
-			<span class="for-readers"> {name}</span>
+			<span class="sr-only"> {name}</span>
 		</button>
 	);
-	const member = network.memberOf(node);
-	const isRunning = member !== undefined && member.pid !== null;
+	const isAwake = state?.awake ?? true;
+	const process = network.processOf(node);
+	const isRunning = process?.pid != null;
 	return (
 		<div class="buttons wrap">
-			{button(isAwake ? "Sleep" : "Wake up", () => orderNode(isAwake ? "sleep" : "wake_up"), reachable !== true)}
-			{button("Reset", () => orderNode("reset"), reachable !== true)}
-			{member !== undefined && button(isRunning ? "Kill" : "Start", () => act(`cluster/${isRunning ? "kill" : "start"}/${id}`))}
-			{network.cluster !== null && <CutMenu {...{ id, name, act }} />}
-			{fault !== null && (
-				<p role="alert" class="fault">
-					{fault}
+			{button(isAwake ? "Sleep" : "Wake up", () => sendToNode(isAwake ? "sleep" : "wake_up"), isReachable !== true)}
+			{button("Reset", () => sendToNode("reset"), isReachable !== true)}
+			{process !== undefined && button(isRunning ? "Kill" : "Start", () => send(`cluster/${isRunning ? "kill" : "start"}/${id}`))}
+			{network.cluster !== null && <CutMenu id={id} name={name} send={send} />}
+			{error !== null && (
+				<p role="alert" class="bad">
+					{error}
 				</p>
 			)}
 		</div>
 	);
 }
 
-/** Cuts or restores the link to any other node. A cut also prevents two nodes from connecting later. */
-function CutMenu({ id, name, act }: { readonly id: number; readonly name: string; readonly act: (path: string) => Promise<unknown> }) {
+/** Cuts or restores the link to any other node. A cut also prevents two nodes from connecting later. The value of each option is its command. */
+function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);
 	return (
 		<select
 			aria-label={`Cut or restore a link of ${name}`}
 			value=""
 			onChange={({ currentTarget }) => {
-				void act(currentTarget.value);
+				void send(currentTarget.value);
 				currentTarget.value = "";
 			}}
 		>

@@ -1,6 +1,7 @@
-// Reconstructs how a message spread from the times in the nodes' logs: which copy reached each node first, which copies were duplicates, and which were
-// lost. Rumours and announcements of primes are treated alike. Pure functions.
-import { type Find, RUMOUR } from "../http/finds.ts";
+// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from the server). It works out which copy
+// reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a "position" in that replay runs from 0
+// to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure functions.
+import { type Find, type Hop, RUMOUR } from "../http/finds.ts";
 import { linkKey, type Network } from "./network.ts";
 
 /** One copy of the message, sent from one node to another. */
@@ -11,10 +12,10 @@ export interface Transmission {
 	readonly to: number;
 	/** Milliseconds from the start of the broadcast until this copy arrived. */
 	readonly arrivedMs: number;
-	/** When it was sent and when it arrived, as positions of the replay from 0 to 1. Long pauses are shortened. */
+	/** The positions of the replay at which it is sent and at which it arrives. */
 	readonly start: number;
 	readonly end: number;
-	/** lost: the link was cut, or the receiver slept. */
+	/** A copy is lost if, for example, its link was cut or the receiver was asleep. */
 	readonly outcome: "first copy" | "duplicate" | "lost" | "in transit";
 	/** Whether its ttl allows the receiver to forward it. */
 	readonly canBeForwarded: boolean;
@@ -22,7 +23,7 @@ export interface Transmission {
 
 export type Broadcast = ReturnType<typeof broadcastOf>;
 
-/** A node as the pictures and sentences about a broadcast show it. */
+/** A node as the gossip view shows it. */
 export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
@@ -30,68 +31,62 @@ export interface ShownNode {
 	readonly absence: string;
 	/** Whether it confirmed the prime; null if it does not report that. */
 	readonly hasConfirmed: boolean | null;
-	/** It was part of the network when the message was sent. A node that joined later cannot have missed it. */
+	/** Whether it was part of the network when the message was sent. A node that joined later cannot have missed it. */
 	readonly wasPresent: boolean;
 }
 
-/** What every picture of a broadcast shows. */
+/** The props of the pictures and captions of the gossip view. */
 export interface BroadcastProps {
 	/** null before the first one. */
 	readonly broadcast: Broadcast | null;
-	/** The position of the replay, from 0 to 1. */
 	readonly position: number;
 	readonly nodes: readonly ShownNode[];
-	/** The transmission that reached its node only because the network had a redundant link, or opened a new one; null if there is none. */
+	/** The transmission that made up for a cut link, which is highlighted; see findFallback(). */
 	readonly fallback: Transmission | null;
 }
 
-/** Copies that are not reported as received by then count as lost. Reports arrive with a small delay. */
+/** A copy counts as lost if its receiver has not reported it this long after it was sent. */
 const LOST_AFTER_SECONDS = 1.5;
-/** Longer pauses are shortened to this many times the median time between two events. */
-const LONGEST_PAUSE = 25;
+/** In the replay, a gap between two events is at most this many times as long as the median gap. */
+const MAX_GAP_FACTOR = 25;
 
-/** now: Unix seconds. */
-export function broadcastOf(find: Find, network: Pick<Network, "watched" | "isCut" | "heldUntil">, now: number) {
-	const msSince = (at: number): number => Math.max(0, 1_000 * (at - find.found));
-	const copies = find.hops.map((hop) => {
-		const sentMs = msSince(hop.sent ?? hop.received ?? find.found);
-		// The clocks of two machines may differ.
-		return { ...hop, sentMs, arrivedMs: hop.received === null ? sentMs + 1 : Math.max(sentMs, msSince(hop.received)) };
+/** `now` is in Unix seconds. */
+export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
+	const { watchedIds, pausedUntil } = network;
+	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - find.found));
+	const hops = find.hops.map((hop) => {
+		const sentMs = msSinceStart(hop.sent ?? hop.received ?? find.found);
+		// The clocks of two machines may differ, but a copy must not arrive before it was sent.
+		return { ...hop, sentMs, arrivedMs: hop.received === null ? sentMs + 1 : Math.max(sentMs, msSinceStart(hop.received)) };
 	});
-	const positionOf = replayScale(copies.flatMap(({ sentMs, arrivedMs }) => [sentMs, arrivedMs]));
-	/** For each node that received the message, its first copy, in the order of arrival; null for the originator. */
+	hops.sort((a, b) => a.arrivedMs - b.arrivedMs);
+	const positionOf = createReplayScale(hops.flatMap(({ sentMs, arrivedMs }) => [sentMs, arrivedMs]));
 	const firstCopies = new Map<number, Transmission | null>([[find.finder, null]]);
-	const inOrder = copies.toSorted((one, other) => one.arrivedMs - other.arrivedMs);
-	const transmissions = inOrder.map(({ from, to, ttl, sentMs, arrivedMs, sent, received, news }): Transmission => {
-		// Nodes without HTTP do not report what they receive: a message to them counts as received.
-		const isAssumed = received === null && !network.watched.has(to);
-		const isLate = network.isCut(from, to) || now - Math.max(sent ?? 0, network.heldUntil) > LOST_AFTER_SECONDS;
-		const isFirst = !firstCopies.has(to) && (isAssumed || news);
-		const transmission: Transmission = {
-			link: linkKey(from, to),
-			from,
-			to,
-			arrivedMs,
-			start: positionOf(sentMs),
-			end: positionOf(arrivedMs),
-			outcome: received !== null || isAssumed ? (isFirst ? "first copy" : "duplicate") : isLate ? "lost" : "in transit",
-			canBeForwarded: ttl > 0,
-		};
+	const outcomeOf = ({ from, to, sent, received, news: isFirst }: Hop): Transmission["outcome"] => {
+		if (received !== null) return isFirst && !firstCopies.has(to) ? "first copy" : "duplicate";
+		// A node that does not report to this page is assumed to receive everything.
+		if (!watchedIds.has(to)) return firstCopies.has(to) ? "duplicate" : "first copy";
+		const isOverdue = now - Math.max(sent ?? 0, pausedUntil) > LOST_AFTER_SECONDS;
+		return isOverdue || network.isCut(from, to) ? "lost" : "in transit";
+	};
+	const transmissions = hops.map((hop) => {
+		const { from, to, ttl, sentMs, arrivedMs } = hop;
+		const timing = { arrivedMs, start: positionOf(sentMs), end: positionOf(arrivedMs) };
+		const transmission: Transmission = { link: linkKey(from, to), from, to, ...timing, outcome: outcomeOf(hop), canBeForwarded: ttl > 0 };
 		if (transmission.outcome === "first copy") firstCopies.set(to, transmission);
 		return transmission;
 	});
 	return {
 		find,
-		/** A test broadcast that a user started, and not the announcement of a prime. */
 		isRumour: find.exponent === RUMOUR,
-		/** In the order of their arrival. */
+		/** In the order of arrival. */
 		transmissions,
+		/** For each node that has the message, its first copy, in the order of arrival. The originator's entry is null. */
 		firstCopies,
 		/** Milliseconds until the last copy arrived. */
 		durationMs: Math.max(0, ...transmissions.filter(hasArrived).map(({ arrivedMs }) => arrivedMs)),
 		/** How many hops the message was allowed to travel. */
-		hopsMax: 1 + Math.max(0, ...find.hops.map(({ ttl }) => ttl)),
-		/** No copy is in transit any more. */
+		maxHops: 1 + Math.max(0, ...find.hops.map(({ ttl }) => ttl)),
 		isComplete: transmissions.every(({ outcome }) => outcome !== "in transit"),
 	};
 }
@@ -100,30 +95,30 @@ export function hasArrived({ outcome }: Transmission): boolean {
 	return outcome === "first copy" || outcome === "duplicate";
 }
 
-/** Returns a function that converts a time to a position of the replay, from 0 to 1. */
-function replayScale(times: readonly number[]): (ms: number) => number {
-	const moments = [...new Set([0, ...times])].toSorted((one, other) => one - other);
-	const pauses = moments.slice(1).map((moment, index) => moment - moments[index]!);
-	const median = pauses.toSorted((one, other) => one - other)[Math.floor(pauses.length / 2)] ?? 1;
-	const marks = [0];
-	for (const pause of pauses) marks.push(marks.at(-1)! + Math.min(pause, LONGEST_PAUSE * median));
-	const length = Math.max(marks.at(-1)!, 1e-9);
-	const positions = new Map(moments.map((moment, index) => [moment, marks[index]! / length]));
-	return (ms) => positions.get(ms) ?? 1;
+/** Returns a function that maps each of these times to a position of the replay. Long gaps are shortened, or one late copy would squeeze all others. */
+function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
+	const times = [...new Set([0, ...timesMs])].toSorted((a, b) => a - b);
+	const gaps = times.slice(1).map((time, index) => time - times[index]!);
+	const medianGap = gaps.toSorted((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 1;
+	const shortenedTimes = [0];
+	for (const gap of gaps) shortenedTimes.push(shortenedTimes.at(-1)! + Math.min(gap, MAX_GAP_FACTOR * medianGap));
+	const total = shortenedTimes.at(-1) || 1;
+	const positions = new Map(times.map((time, index) => [time, shortenedTimes[index]! / total]));
+	return (ms) => positions.get(ms)!;
 }
 
-/** The part of its link that a copy has travelled at this position of the replay. Copies that did not arrive stop halfway. */
+/** Returns the fraction of its link that a copy has travelled at this position. Copies that did not arrive stop halfway. */
 export function progressOf(transmission: Transmission, position: number): number {
 	const { start, end } = transmission;
 	return Math.min(hasArrived(transmission) ? 1 : 0.5, (position - start) / (end - start || 1));
 }
 
-/** The nodes that have the message at this position of the replay, in the order in which they received it. */
+/** Returns the nodes that have the message at this position, in the order in which they received it. */
 export function informedNodes({ firstCopies }: Broadcast, position: number): number[] {
 	return [...firstCopies].flatMap(([node, copy]) => (copy === null || copy.end <= position ? node : []));
 }
 
-/** Whether the broadcast has ended without reaching this node, though it runs and was part of the network. */
+/** Whether the broadcast has ended without reaching this node, although the node is running and was part of the network. */
 export function hasMissed({ broadcast, position }: BroadcastProps, { id, absence, wasPresent }: ShownNode): boolean {
 	return broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id);
 }

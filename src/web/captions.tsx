@@ -1,215 +1,34 @@
-// The sentences of the gossip view: a headline, an explanation of what the last change did, and a line below for other events.
+// The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is being replayed, and a notice about silent or lying peers.
+// A broadcast is either the announcement of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
 import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, type Transmission } from "./broadcast.ts";
 import { network, type ShownLink } from "./network.ts";
 import { Mersenne } from "./parts.tsx";
-import { countCuts, reachable } from "./reachability.ts";
-import { firstCopyOver, type Trigger } from "./trigger.ts";
-import { grouped, plural, span, thisSecond } from "./words.ts";
+import { countCuts, reachableNodes } from "./reachability.ts";
+import { firstCopyOver, type RumourContext } from "./trigger.ts";
+import { grouped, nowSeconds, plural, span } from "./words.ts";
 
-/** The page mentions a silent peer after this part of the eviction timeout. */
-const SILENCE_MENTIONED = 0.7;
+/** A silent peer is mentioned after this fraction of the eviction timeout. */
+const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
-/** Every node tests smaller exponents itself. A larger one that it accepts without a test is on its list of known primes. */
-const LOOKED_UP_FROM = 100_000;
-/** In larger networks it would take too long to count the ways to cut this many links. */
-const COUNTED = { links: 24, cuts: 3 } as const;
+/** From this exponent on, a node may confirm a prime from its list of known primes instead of testing it. */
+const MIN_LOOKUP_EXPONENT = 100_000;
+/** Beyond these limits it would take too long to try every combination of cuts. */
+const MAX_COUNTED_LINKS = 24;
+const MAX_COUNTED_CUTS = 3;
+const HOW_GOSSIP_WORKS = "Each node passes it on to its neighbours, and they pass it on to theirs.";
 
-interface Caption {
-	readonly headline: ComponentChild;
-	/** The most important part of the explanation, in bold. */
+interface ExplanationProps {
+	/** The first part, in bold. */
 	readonly emphasis?: ComponentChild;
-	readonly detail: ComponentChild;
+	readonly detail?: ComponentChild;
 }
 
-type CaptionProps = BroadcastProps & { readonly trigger: Trigger };
+type Caption = ExplanationProps & { readonly headline: ComponentChild };
+type CaptionProps = BroadcastProps & { readonly context: RumourContext };
 
-export function captionOf(props: CaptionProps): Caption {
-	const { broadcast, position, nodes } = props;
-	if (broadcast === null) return beforeFirstRumour(nodes);
-	if (!broadcast.isRumour) return aboutPrime(broadcast, nodes);
-	const informed = new Set(informedNodes(broadcast, position));
-	const missed = nodes.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id)).map(({ id }) => id);
-	const headline = `${grouped(informed.size)} of ${grouped(informed.size + missed.length)} know`;
-	if (position < 1) return { headline, ...whileTravelling(props) };
-	if (!broadcast.isComplete) {
-		const count = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
-		return { headline, emphasis: `${plural(count, "message")} of this rumour ${count === 1 ? "is" : "are"} on the way.`, detail: "" };
-	}
-	if (broadcast.transmissions.length === 0)
-		return { headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`, detail: "It has no connection now." };
-	return missed.length > 0 ? whyMissed(props.trigger.links, broadcast, missed, headline) : allKnow(props, broadcast);
-}
-
-function isRunning({ absence }: ShownNode): boolean {
-	return absence === "" || absence === "reset since";
-}
-
-function beforeFirstRumour(nodes: readonly ShownNode[]): Caption {
-	const started = nodes.filter(({ absence }) => absence !== "starting").length;
-	const running = nodes.filter(isRunning).length;
-	if (started < nodes.length || started === 0)
-		return {
-			headline: started === 0 ? "The nodes are starting" : `${started} of ${nodes.length} nodes have started`,
-			detail: "When all are connected, one of them sends a message to everybody.",
-		};
-	if (nodes.length === 1)
-		return {
-			headline: "One node, and nobody to tell",
-			detail:
-				"It searches by itself. Start another node with --peers and the port of this one: they share the work, and tell each other what they find.",
-		};
-	if (running < 2)
-		return {
-			headline: running === 0 ? "No node runs now" : "One node runs now, and has nobody to tell",
-			detail: "Press another to start it.",
-		};
-	const headline = network.cluster === null ? "Press a node to start a rumour" : "A rumour starts";
-	return { headline, detail: "Each node passes it on to its neighbours, and they pass it on to theirs." };
-}
-
-function whileTravelling({ trigger: { kind, link, links }, nodes }: CaptionProps): Omit<Caption, "headline"> {
-	const [one, other] = link === null ? ["", ""] : [network.nameOf(link.one), network.nameOf(link.other)];
-	if (kind === "cut")
-		return { emphasis: `You cut the link between ${one} and ${other}.`, detail: "Does the rumour still reach everybody?" };
-	if (kind === "restored link") return { emphasis: `${one} and ${other} are connected again.`, detail: "" };
-	if (kind === "new link") return { emphasis: newLinkWords(link!), detail: "" };
-	const mostLinks = Math.max(...nodes.map(({ id }) => links.filter((each) => each.one === id || each.other === id).length));
-	return {
-		emphasis: "Each node passes it on to its neighbours, and they pass it on to theirs.",
-		detail: mostLinks < nodes.length - 1 ? "No node knows all the others." : "",
-	};
-}
-
-function newLinkWords({ one, other, dialler }: ShownLink): string {
-	const [from, to] = dialler === other ? [other, one] : [one, other];
-	return `${network.nameOf(from)} connected to ${network.nameOf(to)} by itself.`;
-}
-
-function allKnow({ trigger: { kind, link, previous }, fallback }: CaptionProps, broadcast: Broadcast): Caption {
-	const { transmissions, firstCopies } = broadcast;
-	const all = `All ${grouped(firstCopies.size)}`;
-	const sourceWords = ({ from, to }: Transmission): string => `${network.nameOf(to)} got it from ${network.nameOf(from)}.`;
-	if (kind === "new link")
-		return { headline: `${all} know again`, emphasis: newLinkWords(link!), detail: "Nobody told it to: there is no server in charge." };
-	if (fallback !== null)
-		return {
-			headline: `${all} still know`,
-			emphasis: sourceWords(fallback),
-			detail: "Last time this link carried only duplicates. That is what duplicates are good for: they make the network robust.",
-		};
-	if (kind === "cut" && previous !== null) {
-		const before = firstCopyOver(previous, link!);
-		const now = before === null ? null : (firstCopies.get(before.to) ?? null);
-		return now === null
-			? {
-					headline: `${all} still know`,
-					emphasis: "The network did not need that link.",
-					detail: "Last time it carried only duplicates. The thick links delivered the rumour.",
-				}
-			: { headline: `${all} still know`, emphasis: `This time ${sourceWords(now)}`, detail: "A rumour takes every path that there is." };
-	}
-	const duplicates = transmissions.filter(({ outcome }) => outcome !== "first copy").length;
-	const lastMs = Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0));
-	const cuts = network.cluster?.cut.length ?? 0;
-	const challenge = cuts === 0 ? " Press a link to cut it." : ` ${cuts === 1 ? "One link is" : `${cuts} links are`} cut: cut another.`;
-	return {
-		headline: network.cluster === null ? `${all} know` : "Can you stop it?",
-		emphasis: `${all} know after ${span(lastMs / 1_000)}.`,
-		detail: (
-			<>
-				{duplicates === 0 ? (
-					"Each message reached a node that did not know it yet."
-				) : (
-					<>
-						{`It took ${plural(transmissions.length, "message")}; ${duplicates} of them were `}
-						<dfn>duplicates</dfn>.
-					</>
-				)}
-				{network.cluster !== null && challenge}
-			</>
-		),
-	};
-}
-
-function whyMissed(links: readonly ShownLink[], broadcast: Broadcast, missed: readonly number[], headline: string): Caption {
-	const { firstCopies, transmissions, hopsMax } = broadcast;
-	const informed = [...firstCopies.keys()];
-	const open = links.filter(({ isCut }) => !isCut);
-	const reached = reachable(open, broadcast.find.finder);
-	const cuts = links.length - open.length;
-	if (cuts > 0 && missed.every((id) => !reached.has(id))) return partitioned(links, cuts, informed, missed);
-	const emphasis = `${network.namesOf(missed, 4)} missed it:`;
-	const them = missed.length === 1 ? "it" : "them";
-	const hasCutLink = (node: number): boolean => links.some(({ one, other, isCut }) => isCut && (one === node || other === node));
-	if (transmissions.some(({ to, outcome }) => outcome === "lost" && missed.includes(to) && reached.has(to) && !hasCutLink(to)))
-		return { headline, emphasis, detail: `the messages to ${them} were lost.` };
-	const isNeighbourOfMissed = (id: number): boolean =>
-		open.some(({ one, other }) => (one === id && missed.includes(other)) || (other === id && missed.includes(one)));
-	if ([...firstCopies].some(([id, copy]) => copy?.canBeForwarded === false && isNeighbourOfMissed(id)))
-		return {
-			headline,
-			emphasis,
-			detail: (
-				<>
-					{`the rumour had made ${plural(hopsMax, "hop")} by then, and goes no further. Its `}
-					<dfn>TTL</dfn> (time to live) was used up.
-				</>
-			),
-		};
-	return { headline, emphasis, detail: `no node passed it on to ${them}.` };
-}
-
-/** The cuts have divided the network into parts. The smaller part counts as cut off. */
-function partitioned(links: readonly ShownLink[], cuts: number, informed: readonly number[], missed: readonly number[]): Caption {
-	const few = informed.length < missed.length ? informed : missed;
-	const who = few.length > 3 ? plural(few.length, "node") : network.namesOf(few);
-	const canReconnect = missed.some((one) => informed.some((other) => !network.isCut(one, other)));
-	return {
-		// A user who opens a shared address, or another user's cluster, has not cut anything.
-		headline: network.hasCut ? `You cut off ${who}` : `${who} ${few.length === 1 ? "is" : "are"} cut off`,
-		emphasis: `${plural(cuts, "cut")}.`,
-		detail: `${fewestCutsWords(links, cuts)}${
-			canReconnect ? "But a node that hears nothing looks for new neighbours \u2026" : "There is no node left that it could reach."
-		}`,
-	};
-}
-
-/** Compares the number of cuts with the smallest possible, if the network is small enough to count. */
-function fewestCutsWords(links: readonly ShownLink[], cuts: number): string {
-	if (links.length > COUNTED.links || cuts > COUNTED.cuts) return "";
-	if (countCuts(links, cuts - 1).partitioning > 0) return "It can be done with fewer. ";
-	const { all, partitioning } = countCuts(links, cuts);
-	const work = `${partitioning} ${partitioning === 1 ? "works" : "work"}`;
-	return `Nobody can do it with fewer: of ${grouped(all)} ways to cut ${plural(cuts, "link")}, ${work}. `;
-}
-
-/** Says how many nodes have confirmed the prime. */
-function aboutPrime({ find }: Broadcast, nodes: readonly ShownNode[]): Caption {
-	const asked = nodes.filter((node) => isRunning(node) && node.hasConfirmed !== null && (node.hasConfirmed || node.wasPresent));
-	const [confirmed, others] = [asked.filter(({ hasConfirmed }) => hasConfirmed), asked.filter(({ hasConfirmed }) => !hasConfirmed)];
-	// A node that has tested a larger prime does not test smaller ones any more.
-	const knowsLarger = ({ id }: ShownNode): boolean =>
-		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
-	const wasLookedUp = find.exponent >= LOOKED_UP_FROM && confirmed.some(({ id }) => !find.tested.includes(id));
-	const count = others.length === 0 ? `all ${asked.length}` : `${confirmed.length} of ${asked.length}`;
-	const how = wasLookedUp ? "have tested it, or found it among the known primes, and agree." : "have tested it and agree.";
-	const reason =
-		others.length > 0 && others.every(knowsLarger) ? " The others knew a larger prime by then, and do not test smaller ones." : "";
-	return {
-		headline: (
-			<>
-				{network.nameOf(find.finder)} found <Mersenne exponent={find.exponent} />
-			</>
-		),
-		emphasis: "A prime travels like a rumour, but no node believes it without a check:",
-		// A page that was just opened does not know any node yet.
-		detail: asked.length === 0 ? "each node tests it." : `${count} ${how}${reason}`,
-	};
-}
-
-export function Explanation({ emphasis, detail }: Omit<Caption, "headline">) {
+export function Explanation({ emphasis, detail }: ExplanationProps) {
 	return (
 		<>
 			{emphasis !== undefined && <b>{emphasis}</b>} {detail}
@@ -217,59 +36,201 @@ export function Explanation({ emphasis, detail }: Omit<Caption, "headline">) {
 	);
 }
 
-/** Other events: a peer is silent, was evicted, or claimed a false prime. null if there are none. */
-export function otherEvents(): ComponentChild {
-	return (network.cluster?.is_paused === true ? null : (silentPeers() ?? evictedPeers())) ?? falseClaim();
+export function captionOf(props: CaptionProps): Caption {
+	const { broadcast, position, nodes, context } = props;
+	if (broadcast === null) return describeStart(nodes);
+	if (!broadcast.isRumour) return describePrime(broadcast, nodes);
+	const informed = new Set(informedNodes(broadcast, position));
+	const missed = nodes.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id)).map(({ id }) => id);
+	const headline = `Reached ${grouped(informed.size)} of ${grouped(informed.size + missed.length)} nodes`;
+	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
+	const inTransit = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
+	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
+	if (broadcast.transmissions.length === 0)
+		return { headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`, detail: "It has no connections." };
+	return missed.length > 0 ? { headline, ...explainMiss(broadcast, context.links, missed) } : describeSuccess(broadcast, props);
 }
 
-function silentPeers(): ComponentChild {
-	const evictedAfter = network.reporting[0]?.stale_after ?? 0;
-	/** Seconds since the last message of each peer, to whichever node it sent it. */
+function isRunning({ absence }: ShownNode): boolean {
+	return absence === "" || absence === "reset since";
+}
+
+/** The caption before the first rumour. */
+function describeStart(nodes: readonly ShownNode[]): Caption {
+	const started = nodes.filter(({ absence }) => absence !== "starting").length;
+	const running = nodes.filter(isRunning).length;
+	if (started < nodes.length || started === 0) {
+		const headline = started === 0 ? "The nodes are starting" : `${started} of ${nodes.length} nodes have started`;
+		return { headline, detail: "Once all are connected, one of them sends a message to the others." };
+	}
+	if (nodes.length === 1) {
+		const detail = "It searches alone. Start another node with --peers and the port of this one, and they share their work and results.";
+		return { headline: "One node, and nobody to tell", detail };
+	}
+	if (running < 2) return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
+	return { headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting", detail: HOW_GOSSIP_WORKS };
+}
+
+function explainDuringReplay({ kind, link, links }: RumourContext, nodes: readonly ShownNode[]): ExplanationProps {
+	if (kind === "click") {
+		const maxDegree = Math.max(...nodes.map(({ id }) => links.filter(({ a, b }) => a === id || b === id).length));
+		return { emphasis: HOW_GOSSIP_WORKS, detail: maxDegree < nodes.length - 1 && "No node is connected to all the others." };
+	}
+	if (kind === "new link") return { emphasis: describeNewLink(link) };
+	const ends = network.namesOf([link.a, link.b]);
+	if (kind === "cut") return { emphasis: `You cut the link between ${ends}.`, detail: "Does the rumour still reach every node?" };
+	return { emphasis: `${ends} are connected again.` };
+}
+
+function describeNewLink({ a, b, dialler }: ShownLink): string {
+	const [from, to] = dialler === b ? [b, a] : [a, b];
+	return `${network.nameOf(from)} connected to ${network.nameOf(to)} on its own.`;
+}
+
+/** The caption for a rumour that reached every node. */
+function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionProps): Caption {
+	const { transmissions, firstCopies } = broadcast;
+	const reachedAll = `reached all ${grouped(firstCopies.size)} nodes`;
+	if (context.kind === "new link")
+		return { headline: `It ${reachedAll} again`, emphasis: describeNewLink(context.link), detail: "No server told it to." };
+	if (context.kind === "cut" && context.previous !== null)
+		return { headline: `It still ${reachedAll}`, ...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback) };
+	const duplicates = transmissions.filter(({ outcome }) => outcome !== "first copy").length;
+	const lastMs = Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0));
+	const cost =
+		duplicates === 0
+			? "Each message reached a new node."
+			: [`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `, <dfn>duplicates</dfn>, "."];
+	const emphasis = `It ${reachedAll} in ${span(lastMs / 1_000)}.`;
+	if (network.cluster === null) return { headline: `It ${reachedAll}`, emphasis, detail: cost };
+	const cuts = network.cluster.cut.length;
+	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut so far: try another.`;
+	return { headline: "Can you stop it?", emphasis, detail: [cost, challenge] };
+}
+
+/** Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link delivered last time, if any. */
+function explainCut({ firstCopies }: Broadcast, overCutLink: Transmission | null, fallback: Transmission | null): ExplanationProps {
+	const replacement = overCutLink && firstCopies.get(overCutLink.to);
+	if (replacement == null)
+		return { emphasis: "The network did not need that link.", detail: "It carried only duplicates. The thick links deliver the rumour." };
+	const emphasis = `This time ${network.nameOf(replacement.to)} got it from ${network.nameOf(replacement.from)}.`;
+	if (fallback === null) return { emphasis, detail: "A rumour takes every available path." };
+	return { emphasis, detail: "Last time that link carried only duplicates. This is how duplicates make the network robust." };
+}
+
+/** Explains why some nodes missed the rumour. Returns a headline as well if they are cut off. */
+function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: readonly number[]): Partial<Caption> {
+	const { firstCopies, transmissions, maxHops } = broadcast;
+	const intactLinks = links.filter(({ isCut }) => !isCut);
+	const reachable = reachableNodes(intactLinks, broadcast.find.finder);
+	const cuts = links.length - intactLinks.length;
+	if (cuts > 0 && missed.every((id) => !reachable.has(id))) return describePartition(links, cuts, [...firstCopies.keys()], missed);
+
+	const emphasis = `${network.namesOf(missed, 4)} missed it:`;
+	const them = missed.length === 1 ? "it" : "them";
+	const hasCutLink = (id: number): boolean => links.some(({ a, b, isCut }) => isCut && (a === id || b === id));
+	const wasLost = transmissions.some(
+		({ to, outcome }) => outcome === "lost" && missed.includes(to) && reachable.has(to) && !hasCutLink(to),
+	);
+	if (wasLost) return { emphasis, detail: `the messages to ${them} were lost.` };
+
+	const hasMissedNeighbour = (id: number): boolean =>
+		intactLinks.some(({ a, b }) => (a === id && missed.includes(b)) || (b === id && missed.includes(a)));
+	const hasExpired = [...firstCopies].some(([id, copy]) => copy?.canBeForwarded === false && hasMissedNeighbour(id));
+	if (hasExpired)
+		return { emphasis, detail: [`after ${plural(maxHops, "hop")} the rumour's `, <dfn>TTL</dfn>, " (time to live) ran out."] };
+	return { emphasis, detail: `no node passed it on to ${them}.` };
+}
+
+/** The caption for cuts that have split the network. The smaller part counts as cut off. */
+function describePartition(links: readonly ShownLink[], cuts: number, informed: readonly number[], missed: readonly number[]): Caption {
+	const cutOff = informed.length < missed.length ? informed : missed;
+	const names = cutOff.length > 3 ? plural(cutOff.length, "node") : network.namesOf(cutOff);
+	const canReconnect = missed.some((a) => informed.some((b) => !network.isCut(a, b)));
+	const outlook = canReconnect ? "But an isolated node looks for new neighbours \u2026" : "Every possible connection is cut.";
+	return {
+		// The cuts may come from a shared URL, or from another user of the cluster.
+		headline: network.hasUserCut ? `You cut off ${names}` : `${names} ${cutOff.length === 1 ? "is" : "are"} cut off`,
+		emphasis: `${plural(cuts, "cut")}.`,
+		detail: compareWithMinimumCut(links, cuts) + outlook,
+	};
+}
+
+/** Returns "" if the network is too large for the comparison. */
+function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): string {
+	if (links.length > MAX_COUNTED_LINKS || cuts > MAX_COUNTED_CUTS) return "";
+	if (countCuts(links, cuts - 1).partitioning > 0) return "It can be done with fewer. ";
+	const { all, partitioning } = countCuts(links, cuts);
+	const verb = partitioning === 1 ? "works" : "work";
+	return `That is the minimum: of ${grouped(all)} ways to cut ${plural(cuts, "link")}, ${partitioning} ${verb}. `;
+}
+
+/** The caption for a prime: who found it, and how many nodes have confirmed it. */
+function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Caption {
+	const running = nodes.filter(isRunning);
+	const confirmed = running.filter(({ hasConfirmed }) => hasConfirmed === true);
+	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
+	const total = confirmed.length + unconfirmed.length;
+	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
+	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
+	let detail = `${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
+	const hasTestedLarger = ({ id }: ShownNode): boolean =>
+		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
+	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger))
+		detail += " The others already knew a larger prime, and skipped this one.";
+	return {
+		headline: [`${network.nameOf(find.finder)} found `, <Mersenne exponent={find.exponent} />],
+		emphasis: "A prime spreads like a rumour, but no node accepts it unchecked:",
+		// A page that was just opened does not know any node yet.
+		detail: total === 0 ? "each node tests it." : detail,
+	};
+}
+
+/** Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if there is none. */
+export function peerNotice(): ComponentChild {
+	// While the cluster holds all messages, every peer is silent.
+	if (network.cluster?.is_paused === true) return falseClaimNotice();
+	return silenceNotice() ?? evictionNotice() ?? falseClaimNotice();
+}
+
+function silenceNotice(): ComponentChild {
+	const timeout = network.states[0]?.stale_after ?? 0;
+	/** For each peer, the seconds since any node last received a message from it. */
 	const ages = new Map<number, number>();
-	for (const { peers, awake } of network.reporting)
-		if (awake) for (const [peer, lastSeen] of peers) ages.set(peer, Math.min(ages.get(peer) ?? Infinity, thisSecond() - lastSeen));
-	const silent = [...ages].filter(([, age]) => age >= evictedAfter * SILENCE_MENTIONED);
+	for (const { peers, awake } of network.states)
+		if (awake) for (const [peer, lastSeen] of peers) ages.set(peer, Math.min(ages.get(peer) ?? Infinity, nowSeconds() - lastSeen));
+	const silent = [...ages.keys()].filter((peer) => ages.get(peer)! >= timeout * SILENCE_THRESHOLD);
 	if (silent.length === 0) return null;
 	const [is, them] = silent.length === 1 ? ["is", "it"] : ["are", "them"];
-	const left = Math.max(0, Math.ceil(evictedAfter - Math.max(...silent.map(([, age]) => age))));
-	const detail = (
-		<>
-			{`the others drop ${them} in ${left} s (`}
-			<dfn>eviction</dfn>).
-		</>
-	);
-	return <Explanation emphasis={`${network.namesOf(silent.map(([peer]) => peer))} ${is} silent;`} detail={detail} />;
+	const secondsLeft = Math.max(0, Math.ceil(timeout - Math.max(...ages.values())));
+	const detail = [`the others will drop ${them} in ${secondsLeft} s (`, <dfn>eviction</dfn>, ")."];
+	return <Explanation emphasis={`${network.namesOf(silent)} ${is} silent;`} detail={detail} />;
 }
 
-/** Peers that all others have evicted just now. */
-function evictedPeers(): ComponentChild {
-	const states = network.reporting.filter(({ awake }) => awake);
-	const evicted = states.flatMap(({ acquaintances }) =>
-		acquaintances.flatMap(({ peer, evicted: at }) => (at !== null && thisSecond() - at < EVICTION_SHOWN_SECONDS ? (peer ?? []) : [])),
-	);
-	const gone = [...new Set(evicted)].filter((peer) => states.every(({ peers }) => !peers.has(peer)));
+/** Mentions peers that were evicted just now and are on no node's list any more. */
+function evictionNotice(): ComponentChild {
+	const states = network.states.filter(({ awake }) => awake);
+	const evictedPeers = states
+		.flatMap(({ acquaintances }) => acquaintances)
+		.filter(({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTION_SHOWN_SECONDS)
+		.flatMap(({ peer }) => peer ?? []);
+	const gone = [...new Set(evictedPeers)].filter((peer) => states.every(({ peers }) => !peers.has(peer)));
 	if (gone.length === 0) return null;
 	const [has, them] = gone.length === 1 ? ["has", "it"] : ["have", "them"];
 	const emphasis = `${network.namesOf(gone)} ${has} been silent for too long, so the others dropped ${them}.`;
-	return <Explanation emphasis={emphasis} detail="A node that comes back is connected again." />;
+	return <Explanation emphasis={emphasis} detail="A node can come back at any time." />;
 }
 
-/** A false claim shows why nodes verify what they receive. */
-function falseClaim(): ComponentChild {
-	const claims = network.nodes.flatMap(({ state }) =>
-		(state?.acquaintances ?? []).flatMap(({ peer, faults }) =>
-			faults
-				.filter(({ error, last }) => error.startsWith("false-claim ") && thisSecond() - last < FALSE_CLAIM_SHOWN_SECONDS)
-				.map(({ error }) => ({ peer, error })),
-		),
-	);
+/** Nodes report a false claim as the protocol violation "false-claim EXPONENT". */
+function falseClaimNotice(): ComponentChild {
+	const claims = network.nodes
+		.flatMap(({ state }) => state?.acquaintances ?? [])
+		.flatMap(({ peer, faults }) => faults.map((violation) => ({ ...violation, peer })))
+		.filter(({ error, last }) => error.startsWith("false-claim ") && nowSeconds() - last < FALSE_CLAIM_SHOWN_SECONDS);
 	const [first] = claims;
-	if (first === undefined || first.peer === null) return null;
+	if (first?.peer == null) return null;
 	const count = claims.filter(({ peer, error }) => peer === first.peer && error === first.error).length;
-	const emphasis = (
-		<>
-			{network.nameOf(first.peer)} claims that <Mersenne exponent={Number(first.error.split(" ")[1])} /> is prime. No node believes it:
-		</>
-	);
+	const exponent = Number(first.error.split(" ")[1]);
+	const emphasis = [`${network.nameOf(first.peer)} claims that `, <Mersenne exponent={exponent} />, " is prime. No node believes it:"];
 	return <Explanation emphasis={emphasis} detail={`${plural(count, "node")} tested it, and it is not prime.`} />;
 }

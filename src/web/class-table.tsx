@@ -1,55 +1,27 @@
-// The view of a class for a projector: the line that students type to join, and how far each student's node is.
+// The part of the live page that a teacher projects in a class (`gimps-node class`): the command that students type to join, and each student's progress.
 import { network, type ShownStudent } from "./network.ts";
-import { TableHead, Mersenne } from "./parts.tsx";
-import { duration, thisSecond } from "./words.ts";
+import { Mersenne, TableHead } from "./parts.tsx";
+import { timeSince } from "./words.ts";
 
-/** What the student has to do next, or what the class waits for, and since when. */
-function progressOf({ level, condition, since, next, last_words }: ShownStudent): string {
-	const lasted = duration(Math.max(0, thisSecond() - since));
-	switch (condition) {
-		case "starting":
-			return `starting: nothing listens on the given port yet, for ${lasted}`;
-		case "listening":
-			return "runs gimps-node";
-		case "judging":
-			return `being judged, for ${lasted}`;
-		case "flooding":
-			return `sends too many messages and is slowed down, for ${lasted}`;
-		case "ended":
-			return `crashed ${since === 0 ? "earlier" : `${lasted} ago`}: ${last_words.split("\n").filter(hasWords).slice(-2).join(" ")}`;
-		case "away":
-			return since === 0 ? "has not come back yet" : `left ${lasted} ago`;
-		default:
-			return next === "" ? `passed all ${level} levels` : `${next} (for ${lasted})`;
-	}
-}
-
-/** Python marks the place of an error by a line of ^. */
-function hasWords(line: string): boolean {
-	return /\w/.test(line);
-}
-
-export function ClassTable() {
-	const { invitation, students } = network.cluster?.lesson ?? { invitation: "", students: [] };
-	if (invitation === "") return null;
+export function ClassTable({ invitation, students }: { readonly invitation: string; readonly students: readonly ShownStudent[] }) {
+	const primesOf = (id: number) =>
+		network.finds.filter(({ finder }) => finder === id).map(({ exponent }) => <Mersenne exponent={exponent} />);
 	return (
 		<section class="lesson" aria-labelledby="lesson-title">
 			<h2 id="lesson-title">Join with</h2>
 			<code>{invitation}</code>
-			<p class="soft">{'With a node of your own, add: -- python3 node.py "{port}" "{peers}"'}</p>
+			<p class="soft">{'To run your own node, add: -- python3 node.py "{port}" "{peers}"'}</p>
 			{students.length > 0 && (
 				<table>
-					<TableHead names={["Student", "Node", "Level passed", "What comes next", "Found"]} />
+					<TableHead names={["Student", "Node", "Level passed", "Next step", "Found"]} />
 					<tbody>
 						{students.map((student) => (
 							<tr key={student.id}>
 								<th scope="row">{student.name}</th>
 								<td>{student.id}</td>
-								<td>{student.level === 0 ? "none" : student.level}</td>
-								<td>{progressOf(student)}</td>
-								<td>
-									{network.finds.map(({ exponent, finder }) => finder === student.id && <Mersenne key={exponent} exponent={exponent} />)}
-								</td>
+								<td>{student.level || "none"}</td>
+								<td>{describeProgress(student)}</td>
+								<td>{primesOf(student.id)}</td>
 							</tr>
 						))}
 					</tbody>
@@ -57,4 +29,28 @@ export function ClassTable() {
 			)}
 		</section>
 	);
+}
+
+/** Says what the student's node is doing or which rule it has to pass next, and since when. `since` is 0 if that time is unknown. */
+function describeProgress({ level, condition, since, next, last_words: lastOutput }: ShownStudent): string {
+	const elapsed = timeSince(since);
+	switch (condition) {
+		case "starting":
+			return `starting, but not yet listening on its port (for ${elapsed})`;
+		case "listening":
+			return "running gimps-node";
+		case "judging":
+			return `being judged (for ${elapsed})`;
+		case "flooding":
+			return `throttled for sending too many messages (for ${elapsed})`;
+		case "ended": {
+			// Skips lines such as ^^^^, with which Python points to an error.
+			const lines = lastOutput.split("\n").filter((line) => /\w/.test(line));
+			return `crashed ${since === 0 ? "earlier" : `${elapsed} ago`}: ${lines.slice(-2).join(" ")}`;
+		}
+		case "away":
+			return since === 0 ? "has not come back yet" : `left ${elapsed} ago`;
+		default:
+			return next === "" ? `passed all ${level} levels` : `${next} (for ${elapsed})`;
+	}
 }

@@ -1,14 +1,25 @@
-// Copies text to the clipboard. Over plain HTTP browsers do not offer their clipboard interface, so this falls back to the older way.
+// Copying to the clipboard, for the pages' "Copy" buttons.
+import { useState } from "preact/hooks";
 
-/** Returns whether it succeeded. */
-export async function copy(text: string): Promise<boolean> {
+const CONFIRMATION_MS = 3_000;
+
+/** `isCopied` is true for a few seconds after `copy` has succeeded, so that the button can say so. */
+export function useClipboard() {
+	const [isCopied, setCopied] = useState(false);
+	const copy = (text: string): void => {
+		void writeToClipboard(text).then(setCopied);
+		setTimeout(() => setCopied(false), CONFIRMATION_MS);
+	};
+	return { isCopied, copy };
+}
+
+async function writeToClipboard(text: string): Promise<boolean> {
 	try {
 		await navigator.clipboard.writeText(text);
 		return true;
 	} catch {
-		const area = document.createElement("textarea");
-		area.value = text;
-		area.className = "for-readers";
+		// Browsers do not offer the Clipboard API over plain HTTP, but they still copy a selection.
+		const area = Object.assign(document.createElement("textarea"), { value: text, className: "sr-only" });
 		document.body.append(area);
 		area.select();
 		const isCopied = document.execCommand("copy");

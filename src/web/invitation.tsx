@@ -1,10 +1,10 @@
-// The link to the page for visitors, as a QR code and as text, and the dialog that shows it.
+// Components that invite people to the visitors' page, where their browser becomes a node: its URL as a QR code and as a link, and a dialog for both.
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { encode } from "uqr";
 import "./style/invitation.css";
 
-/** The white margin around the code, in modules. Scanners expect four. */
+/** The white margin around the code, in modules (the code's squares). Scanners expect four. */
 const BORDER = 4;
 
 export function QrCode({ text }: { readonly text: string }) {
@@ -17,7 +17,7 @@ export function QrCode({ text }: { readonly text: string }) {
 	);
 }
 
-/** The link without "http://", which phones add themselves. */
+/** Shows the URL without "http://", which phones add themselves. */
 export function VisitorsLink({ url }: { readonly url: string }) {
 	return <a href={url}>{url.replace(/^http:\/\/|\/$/g, "")}</a>;
 }

@@ -1,101 +1,100 @@
-// The log of a node's messages, newest first, filtered by type or summarised, with a button to copy it. Protocol violations of peers are separate.
-// The list is one Tab stop; arrow keys move within it. It does not change while the user points at it, uses it by keyboard, or has scrolled down.
+// The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the routine ones summarised, or those of one type, or the
+// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it: while it has the pointer
+// or the focus, or is scrolled down.
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LogLine, Message } from "../http/reading.ts";
-import { copy } from "./clipboard.ts";
+import { useClipboard } from "./clipboard.ts";
 import { network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
+import { MAX_MESSAGES, type NodeRecord } from "./node-record.ts";
+import { classes } from "./parts.tsx";
 import { isIntroduction, summarise, type Summary } from "./routine-messages.ts";
-import { clock, grouped, plural } from "./words.ts";
+import { formatClock, grouped, plural } from "./words.ts";
 
-/** Rows that fit into the visible part. More are drawn while the list is frozen. */
-const ROWS_VISIBLE = 13;
-const ROWS_FROZEN = 200;
-const LINES_MAX = 400;
-const SCROLLED_PIXELS = 4;
-const COPIED_SHOWN_MS = 2_000;
-/** Rows that each key moves by. */
-const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -LINES_MAX, End: LINES_MAX };
-/** The filter for protocol violations. No message type has a space in its name. */
-const FAULTS = "protocol violations";
+/** A live list renders only the rows that are visible without scrolling. A frozen one renders more. */
+const MAX_LIVE_ROWS = 13;
+const MAX_FROZEN_ROWS = 200;
+const MIN_SCROLL_PX = 4;
+/** How many rows each key moves the selection. */
+const KEY_STEPS: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -MAX_MESSAGES, End: MAX_MESSAGES };
+/** A filter is a message type or one of these two values. */
+const ALL = "";
+const VIOLATIONS = "protocol violations";
 
-const TYPES: Readonly<Record<string, string>> = {
+const TYPE_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	PING: "asks each peer every 5 s whether it is alive",
 	PONG: "the answer to a PING",
-	PRIME: "2^p \u2212 1 is prime; click it to see how that became known",
+	PRIME: "2^p \u2212 1 is prime; click to see how the news spread",
 	LEASE: "which node works on which exponents, and until when",
-	HAVE: "how much the sender has of each node's signed log",
-	WANT: "requests pages of a signed log",
-	RESULT: "pages of a signed log: which exponents were tested, with their results",
+	HAVE: "how much the sender has of each node's journal (its signed log)",
+	WANT: "requests batches of a journal",
+	RESULT: "batches of a journal: which exponents were tested, with their results",
 	KEY: "the sender's public key",
-	PROOF: "a signature, which proves that the key is the sender's",
+	PROOF: "a signature that proves that the sender owns its key",
 	PIECE: "requests or contains a part of a proof file",
 };
 
-/** Explains a protocol violation, which the node reports as a code with details. */
-const FAULT_CODES: Readonly<Record<string, string>> = {
+const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	"not-json": "a line that is not JSON",
 	"not-an-object": "a line that is not a JSON object",
-	"too-deep": "JSON nested too deep",
+	"too-deep": "JSON nested too deeply",
 	"bad-field": "a field is missing or has the wrong type:",
 	"bad-proof": "an invalid proof of its id",
 	"bad-signature": "a prime with an invalid signature",
 	"relayed-bad-signature": "forwarded a prime with an invalid signature",
 	"wrong-forwarder": "msg_forwarder is not the node at the other end:",
-	"false-claim": "claimed a prime that is not prime:",
+	"false-claim": "claimed that a composite number is prime:",
 	"relayed-false-claim": "forwarded a false claim:",
 	"line-too-long": "a line that is too long",
-	"no-newline": "a message without a newline at its end",
+	"no-newline": "a message without a final newline",
 	"invalid-utf8": "bytes that are not UTF-8",
 };
 
-/** An unknown code is shown unchanged. */
-export function faultWords(error: string): string {
-	const [code = "", ...details] = error.split(" ");
-	const words = FAULT_CODES[code];
-	return words === undefined ? error : [words, ...details].join(" ");
+/** A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the code by its description, if there is one. */
+export function describeViolation(error: string): string {
+	return error.replace(/^\S+/, (code) => VIOLATION_DESCRIPTIONS[code] ?? code);
 }
 
-type ShownLine = LogLine | Summary;
+type Row = LogLine | Summary;
 
 export function Log({ node }: { readonly node: NodeRecord }) {
-	const [type, setType] = useState<string | null>(null);
-	const [isCopied, setCopied] = useState(false);
-	const [active, setActive] = useState(0);
-	const { shown, isFrozen, rows, handlers } = useRows(node, type);
-	const activeLine = shown[Math.min(active, shown.length - 1)];
-	const copyLines = async () => {
-		const lines = linesOf(node, type).toReversed();
-		setCopied(await copy(`${lines.map((line) => JSON.stringify(line.raw)).join("\n")}\n`));
-		setTimeout(() => setCopied(false), COPIED_SHOWN_MS);
+	const [filter, setFilter] = useState(ALL);
+	const [selection, setSelection] = useState(0);
+	const { isCopied, copy } = useClipboard();
+	const { isFrozen, list, handlers } = useFreezing();
+	const frozenRows = useMemo(() => rowsOf(node, filter, MAX_FROZEN_ROWS), [filter, isFrozen]);
+	const rows = isFrozen ? frozenRows : rowsOf(node, filter, MAX_LIVE_ROWS);
+	const activeIndex = Math.min(selection, rows.length - 1);
+	const activeRow = rows[activeIndex];
+	const copyLines = (): void => {
+		const lines = linesOf(node, filter).map(({ raw }) => `${JSON.stringify(raw)}\n`);
+		copy(lines.toReversed().join(""));
 	};
-	const onKey = (event: KeyboardEvent) => {
-		const by = STEPS[event.key];
-		if (event.key === "Enter") open(activeLine);
-		if (by === undefined) return;
+	const onKeyDown = (event: KeyboardEvent) => {
+		if (event.key === "Enter") replayPrime(activeRow);
+		const step = KEY_STEPS[event.key];
+		if (step === undefined) return;
 		event.preventDefault();
-		const next = Math.min(shown.length - 1, Math.max(0, active + by));
-		setActive(next);
-		if (next === 0) rows.current?.scrollTo({ top: 0 });
-		else rows.current?.querySelectorAll("[role=option]")[next]?.scrollIntoView({ block: "nearest" });
+		const next = Math.max(0, Math.min(rows.length - 1, activeIndex + step));
+		setSelection(next);
+		if (next === 0) list.current?.scrollTo({ top: 0 });
+		else list.current?.children[next]?.scrollIntoView({ block: "nearest" });
 	};
-	const name = `log-${node.id ?? node.index}`;
-	const note = type === null ? (isFrozen ? noteOf(activeLine) : "") : (TYPES[type] ?? "");
+	const rowId = (index: number): string => `log-${node.id ?? node.index}-${index}`;
 	return (
 		<div class="log">
 			<div class="log-bar">
 				<select
-					aria-label={`Messages of ${node.name}: which`}
-					value={type ?? ""}
-					onChange={({ currentTarget }) => setType(currentTarget.value === "" ? null : currentTarget.value)}
+					aria-label={`Filter the messages of ${node.name}`}
+					value={filter}
+					onChange={({ currentTarget }) => setFilter(currentTarget.value)}
 				>
-					<option value="">All messages, in short</option>
-					{[...node.types].sort().map((one) => (
-						<option key={one}>{one}</option>
+					<option value={ALL}>All messages, summarised</option>
+					{[...node.types].sort().map((type) => (
+						<option key={type}>{type}</option>
 					))}
-					{node.faultCount > 0 && <option value={FAULTS}>{plural(node.faultCount, "fault")} of peers</option>}
+					{node.violationCount > 0 && <option value={VIOLATIONS}>{plural(node.violationCount, "protocol violation")}</option>}
 				</select>
-				<button onClick={() => void copyLines()} aria-label={`${isCopied ? "Copied" : "Copy"} the log of ${node.name}`}>
+				<button onClick={copyLines} aria-label={`${isCopied ? "Copied" : "Copy"} the log of ${node.name}`}>
 					<span aria-live="polite">{isCopied ? "Copied" : "Copy"}</span>
 				</button>
 			</div>
@@ -103,113 +102,110 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 				class="rows"
 				tabIndex={0}
 				role="listbox"
-				aria-label={`Messages of ${node.name}, the newest first`}
-				aria-activedescendant={activeLine === undefined ? undefined : `${name}-${Math.min(active, shown.length - 1)}`}
-				ref={rows}
-				onKeyDown={onKey}
+				aria-label={`Messages of ${node.name}, newest first`}
+				aria-activedescendant={activeRow && rowId(activeIndex)}
+				ref={list}
+				onKeyDown={onKeyDown}
 				{...handlers}
 			>
-				{shown.length === 0 && (
+				{rows.length === 0 && (
 					<p class="row" role="option" aria-selected="false">
 						Nothing yet.
 					</p>
 				)}
-				{shown.map((line, index) => (
-					<Row key={index} id={`${name}-${index}`} isActive={isFrozen && line === activeLine} line={line} />
+				{rows.map((row, index) => (
+					<LogRow key={index} id={rowId(index)} isActive={isFrozen && index === activeIndex} row={row} />
 				))}
 			</div>
-			<p class="note small">{note}</p>
+			<p class="note small">{filter === ALL ? isFrozen && explainRow(activeRow) : TYPE_DESCRIPTIONS[filter]}</p>
 		</div>
 	);
 }
 
-/** The rows on display. They are frozen while the user points at them, has the keyboard focus there, or has scrolled down. */
-function useRows(node: NodeRecord, type: string | null) {
-	const [isFrozen, setFrozen] = useState(false);
-	const rows = useRef<HTMLDivElement>(null);
-	const isInside = useRef(false);
-	const frozen = useMemo(() => shownOf(node, type, ROWS_FROZEN), [type, isFrozen]);
-	const look = (isNowInside = isInside.current) => {
-		isInside.current = isNowInside;
-		setFrozen(isNowInside || (rows.current?.scrollTop ?? 0) >= SCROLLED_PIXELS);
-	};
-	const [enter, leave] = [() => look(true), () => look(false)];
-	const handlers = { onPointerEnter: enter, onPointerLeave: leave, onFocus: enter, onBlur: leave, onScroll: () => look() };
-	return { shown: isFrozen ? frozen : shownOf(node, type, ROWS_VISIBLE), isFrozen, rows, handlers };
+/** Tracks whether the user is reading the list. `list` is the ref for its element, and `handlers` are that element's event handlers. */
+function useFreezing() {
+	const list = useRef<HTMLDivElement>(null);
+	const [isInside, setInside] = useState(false);
+	const [isScrolled, setScrolled] = useState(false);
+	const enter = () => setInside(true);
+	const leave = () => setInside(false);
+	const onScroll = () => setScrolled(list.current!.scrollTop >= MIN_SCROLL_PX);
+	const handlers = { onPointerEnter: enter, onPointerLeave: leave, onFocus: enter, onBlur: leave, onScroll };
+	return { isFrozen: isInside || isScrolled, list, handlers };
 }
 
-/** Newest first. Without a filter, frequent messages are summarised. */
-function shownOf(node: NodeRecord, type: string | null, count: number): readonly ShownLine[] {
-	return type === null ? summarise(node, count) : linesOf(node, type).slice(0, count);
+function rowsOf(node: NodeRecord, filter: string, maxRows: number): readonly Row[] {
+	return filter === ALL ? summarise(node, maxRows) : linesOf(node, filter).slice(0, maxRows);
 }
 
-function linesOf(node: NodeRecord, type: string | null): readonly LogLine[] {
-	return type === FAULTS ? node.faults : node.lines.filter((line) => type === null || line.type === type);
+function linesOf(node: NodeRecord, filter: string): readonly LogLine[] {
+	return filter === VIOLATIONS ? node.violations : node.messages.filter(({ type }) => filter === ALL || type === filter);
 }
 
-function isFind(line: ShownLine | undefined): line is Message {
-	return line?.kind === "message" && line.type === "PRIME" && (line.data ?? 0) > 2;
+/** PRIMEs for the exponent 2 are introductions or test broadcasts. */
+function announcesPrime(row: Row | undefined): row is Message {
+	return row?.kind === "message" && row.type === "PRIME" && (row.data ?? 0) > 2;
 }
 
-/** Replays how the prime became known, if the line is about one. */
-function open(line: ShownLine | undefined): void {
-	if (!isFind(line)) return;
-	network.shown = String(line.data);
+/** If the row announces a prime, switches to the gossip view, which shows how that prime spread. */
+function replayPrime(row: Row | undefined): void {
+	if (!announcesPrime(row)) return;
+	network.replayedKey = String(row.data);
 	location.hash = "gossip";
 }
 
-function noteOf(line: ShownLine | undefined): string {
-	const type = line?.kind === "message" ? line.type : undefined;
-	return type === undefined ? "The list does not change while you are here." : `${type}: ${TYPES[type] ?? "an unknown type"}`;
+function explainRow(row: Row | undefined): string {
+	return row?.kind === "message"
+		? `${row.type}: ${TYPE_DESCRIPTIONS[row.type] ?? "an unknown type"}`
+		: "The list is paused while you read it.";
 }
 
-function Row({ id, line, isActive }: { readonly id: string; readonly line: ShownLine; readonly isActive: boolean }) {
-	const isPrime = isFind(line);
-	const isDuplicate = line.kind === "message" && line.duplicate;
-	const look = ["row", line.kind, isActive && "active", isPrime && "find", isDuplicate && "duplicate"].filter(Boolean).join(" ");
-	const { way, what, title } = wordsOf(line);
+function LogRow({ id, row, isActive }: { readonly id: string; readonly row: Row; readonly isActive: boolean }) {
+	const isDuplicate = row.kind === "message" && row.duplicate;
+	const className = classes("row", row.kind, isActive && "active", announcesPrime(row) && "find", isDuplicate && "duplicate");
+	const { peer, text, tooltip } = describeRow(row);
 	return (
-		<div id={id} role="option" aria-selected={isActive} class={look} onClick={isPrime ? () => open(line) : undefined}>
+		<div id={id} role="option" aria-selected={isActive} class={className} onClick={() => replayPrime(row)}>
 			<time>
-				{clock(line.timestamp)}
-				<span class="ms">{`.${String(Math.floor((line.timestamp % 1) * 1_000)).padStart(3, "0")}`}</span>
+				{formatClock(row.timestamp)}
+				<span class="ms">{`.${String(Math.floor((row.timestamp % 1) * 1_000)).padStart(3, "0")}`}</span>
 			</time>
-			{way !== undefined && <span class="way">{way}</span>}
-			{line.kind === "message" && (
-				<span class="type" title={TYPES[line.type]}>
-					{line.type}
+			{peer !== undefined && <span class="peer">{peer}</span>}
+			{row.kind === "message" && (
+				<span class="type" title={TYPE_DESCRIPTIONS[row.type]}>
+					{row.type}
 				</span>
 			)}
-			<span class="what" title={title}>
-				{what}
+			<span class="text" title={tooltip}>
+				{text}
 			</span>
 		</div>
 	);
 }
 
-/** way: the peer, with an arrow; title: the whole message. */
-function wordsOf(line: ShownLine): { readonly way?: string; readonly what: string; readonly title?: string } {
-	if (line.kind === "summary") {
-		const counts = [...line.counts].toSorted(([one], [other]) => one.localeCompare(other));
-		// Under a filter the type is the same for all rows.
-		return { what: `and before: ${counts.map(([type, count]) => `${type} ${count}`).join(", ")}` };
+/** `peer` is the peer's name, after an arrow that shows the direction. */
+function describeRow(row: Row): { readonly peer?: string; readonly text: string; readonly tooltip?: string } {
+	if (row.kind === "summary") {
+		const counts = [...row.counts].map(([type, count]) => `${type} ${count}`);
+		return { text: `earlier: ${counts.sort().join(", ")}` };
 	}
-	if (line.kind === "fault") {
-		const way = line.peer === null ? "" : `\u2190 ${network.nameOf(line.peer)}`;
-		return { way, what: faultWords(line.error).slice(0, 300), title: line.error.slice(0, 300) };
+	if (row.kind === "fault") {
+		const error = row.error.slice(0, 300);
+		return { peer: row.peer === null ? "" : `\u2190 ${network.nameOf(row.peer)}`, text: describeViolation(error), tooltip: error };
 	}
-	const way = line.received ? `\u2190 ${network.nameOf(line.from)}` : `\u2192 ${network.nameOf(line.to)}`;
-	return { way, what: describe(line), ...(line.about === "" ? {} : { title: line.about }) };
+	const peer = row.received ? `\u2190 ${network.nameOf(row.from)}` : `\u2192 ${network.nameOf(row.to)}`;
+	return { peer, text: describeMessage(row), tooltip: row.about };
 }
 
-function describe(line: Message): string {
-	const originator = network.nameOf(line.msg_originator);
-	if (isIntroduction(line)) return `introduces ${line.msg_originator === line.from ? "itself" : originator}`;
+function describeMessage(message: Message): string {
+	const isForwarded = message.msg_originator !== message.from;
+	const originator = network.nameOf(message.msg_originator);
+	if (isIntroduction(message)) return `introduces ${isForwarded ? originator : "itself"}`;
 	const parts: string[] = [];
-	if (line.data !== null) parts.push(grouped(line.data));
-	if (line.about !== "") parts.push(line.about);
-	else if (line.type !== "PING" && line.type !== "PONG") parts.push(`ttl ${line.ttl}`);
-	if (line.msg_originator !== line.from) parts.push(`by ${originator}`);
-	if (line.duplicate) parts.push("(duplicate)");
+	if (message.data !== null) parts.push(grouped(message.data));
+	if (message.about !== "") parts.push(message.about);
+	else if (message.type !== "PING" && message.type !== "PONG") parts.push(`ttl ${message.ttl}`);
+	if (isForwarded) parts.push(`by ${originator}`);
+	if (message.duplicate) parts.push("(duplicate)");
 	return parts.join(" ");
 }

@@ -1,14 +1,15 @@
-// The live page of a node or cluster: follows the stream of events, and shows one of three views. The address names the view, so that it can be shared and
-// the browser's back button works.
+// The entry point of the live page of a node or cluster. It feeds the server's events into the model (model/network.ts), and renders one of three views
+// from it. The URL's fragment names the view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { ClassTable } from "./class-table.tsx";
 import { followServer } from "./events.ts";
 import { Gossip } from "./gossip.tsx";
 import { type Condition, network } from "./network.ts";
+import type { NodeRecord } from "./node-record.ts";
 import { Nodes } from "./nodes.tsx";
 import { throttled } from "./parts.tsx";
-import { PhoneInvitation, Room, useVisitorsLink } from "./room.tsx";
+import { PhoneInvitation, Room, useVisitorsUrl } from "./room.tsx";
 import { Search } from "./search.tsx";
 import { dayAndTime, listed, plural } from "./words.ts";
 import "./style/frame.css";
@@ -16,37 +17,33 @@ import "./style/gossip.css";
 import "./style/search.css";
 import "./style/nodes.css";
 
-/** Ages such as "3 s ago" are updated even when no event arrives. */
-const TICK_MS = 1_000;
-
-const VIEWS = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
-type View = keyof typeof VIEWS;
+/** Ages such as "3 s ago" have to be updated even when no event arrives. */
+const REDRAW_INTERVAL_MS = 1_000;
+const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
 function App() {
-	const view = viewNow();
-	const visitors = useVisitorsLink();
-	// Only a class has an invitation.
-	const isClass = (network.cluster?.lesson.invitation ?? "") !== "";
-	const room = view === "gossip" && typeof visitors === "string" && <Room url={visitors} isClass={isClass} />;
+	const view = currentView();
+	const visitorsUrl = useVisitorsUrl();
+	const isClass = Boolean(network.cluster?.lesson.invitation);
 	return (
 		<>
 			<header class="top">
 				<b>gimps-node</b>
 				<Health />
-				{visitors !== undefined && <PhoneInvitation url={visitors} />}
+				{visitorsUrl !== undefined && <PhoneInvitation url={visitorsUrl} />}
 				<nav aria-label="Views">
-					{(Object.keys(VIEWS) as View[]).map((one) => (
-						<a key={one} href={`#${one}`} aria-current={one === view ? "page" : undefined}>
-							{VIEWS[one]}
+					{Object.entries(VIEW_TITLES).map(([name, title]) => (
+						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>
+							{title}
 						</a>
 					))}
-					{/* A page of its own, since this one's content policy forbids the visitor's code. */}
+					{/* A separate page, since the content security policy of this one does not allow running the visitor's code. */}
 					<a href="gossip.html#exercise">Exercise</a>
 				</nav>
 			</header>
 			<main class={isClass ? undefined : "room-last"}>
-				{room}
-				{view === "gossip" && <ClassTable />}
+				{view === "gossip" && typeof visitorsUrl === "string" && <Room url={visitorsUrl} isClass={isClass} />}
+				{view === "gossip" && isClass && <ClassTable {...network.cluster!.lesson} />}
 				{view === "gossip" && <Gossip />}
 				{view === "search" && <Search />}
 				{view === "nodes" && <Nodes />}
@@ -55,73 +52,73 @@ function App() {
 	);
 }
 
-/** The view of an address that names none. Chosen once, since no view should change while somebody is reading it. */
-let defaultView: View | null = null;
+/** Chosen once, when the first state arrives, so that the view does not change while somebody is reading it. */
+let defaultView: string | null = null;
 
-/** The address names the view. Without a name, a single node and the search of a range open on Search. */
-function viewNow(): View {
-	const named = (Object.keys(VIEWS) as View[]).find((view) => location.hash === `#${view}`);
+/** If the URL names no view, a single node or a search of a given range opens on "Search", and anything else on "Gossip". */
+function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);
 	const hasRange = states.some(({ search }) => search.to !== null || search.from > 2);
 	if (states.length > 0) defaultView ??= network.nodes.length === 1 || hasRange ? "search" : "gossip";
-	return named ?? defaultView ?? "gossip";
+	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? defaultView ?? "gossip";
 }
 
-/** The condition of the network in one line. An alarm leads to the node's last log lines and to the button that starts it again. */
+/** The condition of the network in one line. An alarm also appears in the tab's title, and links to the node concerned. */
 function Health() {
-	const { alarm, node = null, summary } = healthOf();
-	const text = `\u25cf ${alarm}`;
+	const { alarm, nodeId, summary } = checkHealth();
+	const alarmText = `\u25cf ${alarm}`;
 	useEffect(() => {
-		document.title = alarm === "" ? "gimps-node" : `${text} \u2013 gimps-node`;
+		document.title = alarm === "" ? "gimps-node" : `${alarmText} \u2013 gimps-node`;
 	}, [alarm]);
 	return (
 		<p class="health" role="status">
-			{alarm !== "" && node === null && <b class="bad">{text}</b>}
-			{alarm !== "" && node !== null && (
-				<a class="bad" href="#nodes" onClick={() => void (network.opened = node)}>
-					{text}
+			{alarm !== "" && nodeId == null && <b class="bad">{alarmText}</b>}
+			{nodeId != null && (
+				<a class="bad" href="#nodes" onClick={() => void (network.selectedId = nodeId)}>
+					{alarmText}
 				</a>
 			)}
-			{alarm !== "" && summary !== "" ? ", " : ""}
+			{alarm !== "" && summary !== "" && ", "}
 			{summary}
 		</p>
 	);
 }
 
-/** alarm: what somebody should look at, or ""; node: the id of the node concerned; summary: everything else. */
-function healthOf(): { readonly alarm: string; readonly node?: number | null; readonly summary: string } {
+/** `alarm` is a problem that needs attention, or ""; `summary` is everything else. */
+function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
-	if (network.isLost) return { alarm: "the page's server does not answer", summary: "the page shows its last report, and tries again" };
+	if (network.isServerLost) return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
-	const inCondition = (...conditions: readonly Condition[]) => nodes.filter((node) => conditions.includes(network.conditionOf(node)));
-	/** "Cole asleep", "5 asleep", or "asleep" if that is true of all. */
-	const count = (condition: string, some: readonly { readonly name: string }[]): string[] => {
-		const who = some.length > 2 ? some.length : listed(some.map(({ name }) => name));
-		return some.length === 0 ? [] : [some.length === nodes.length ? condition : `${who} ${condition}`];
+	const nodesThatAre = (...conditions: readonly Condition[]) => nodes.filter((node) => conditions.includes(network.conditionOf(node)));
+	const notes: string[] = [];
+	/** Adds "Cole asleep", "5 asleep", or just "asleep" if that is true of all nodes. */
+	const addNote = (label: string, affected: readonly NodeRecord[]): void => {
+		const who = affected.length > 2 ? affected.length : listed(affected.map(({ name }) => name));
+		if (affected.length > 0) notes.push(affected.length === nodes.length ? label : `${who} ${label}`);
 	};
-	const isolated = nodes.length < 2 ? [] : inCondition("awake").filter(({ state }) => state?.linked.length === 0);
-	const notes = [
-		...count("asleep", inCondition("asleep")),
-		...count("starting", inCondition("starting", "unknown")),
-		...count("linked to nobody", isolated),
-		...(cluster !== null && cluster.cut.length > 0 ? [`${plural(cluster.cut.length, "link")} cut`] : []),
-		...(cluster?.is_paused === true ? ["all messages held"] : []),
-	];
-	const [stopped, ...others] = inCondition("stopped");
-	if (stopped === undefined) return { alarm: "", summary: `${plural(nodes.length, "node")}, ${notes.join(", ") || "all well"}` };
-	const since = network.memberOf(stopped)?.ended_at ?? stopped.silentSince;
-	const one = `${stopped.name} stopped${since === null ? "" : ` at ${dayAndTime(since)}`}`;
-	const alarm = others.length === 0 ? one : `${others.length + 1} of ${nodes.length} nodes stopped`;
-	return { alarm, node: stopped.id, summary: notes.join(", ") };
+	addNote("asleep", nodesThatAre("asleep"));
+	addNote("starting", nodesThatAre("starting", "unknown"));
+	const isolated = nodesThatAre("awake").filter(({ state }) => state?.linked.length === 0);
+	if (nodes.length > 1) addNote("not connected", isolated);
+	if (cluster?.cut.length) notes.push(`${plural(cluster.cut.length, "link")} cut`);
+	if (cluster?.is_paused) notes.push("all messages held");
+
+	const stopped = nodesThatAre("stopped");
+	const [first] = stopped;
+	if (first === undefined) return { alarm: "", summary: `${plural(nodes.length, "node")}, ${notes.join(", ") || "all well"}` };
+	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
+	const when = stoppedAt === null ? "" : ` at ${dayAndTime(stoppedAt)}`;
+	const alarm = stopped.length === 1 ? `${first.name} stopped${when}` : `${stopped.length} of ${nodes.length} nodes stopped`;
+	return { alarm, nodeId: first.id, summary: notes.join(", ") };
 }
 
 const drawNow = (): void => render(<App />, document.getElementById("app")!);
 const draw = throttled(drawNow);
 network.onChange = draw;
 addEventListener("hashchange", drawNow);
-setInterval(draw, TICK_MS);
+setInterval(draw, REDRAW_INTERVAL_MS);
 followServer((update) => {
-	if ("isLost" in update) network.setLost(update.isLost);
+	if ("isLost" in update) network.setServerLost(update.isLost);
 	else network.apply(update.event, JSON.parse(update.data));
 });
 draw();

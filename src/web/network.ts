@@ -1,26 +1,41 @@
-// The page's model of the network. The stream of events updates it, and all views are drawn from it.
-// It keeps a limited number of events, and does not draw anything.
+// The page's model of the network. The server's events update it through apply(), and all views are drawn from it. It also holds the little UI state
+// that several views share. Its lists have a maximum length, so a page can stay open indefinitely.
+//
+// There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such as a student's program or a phone,
+// has no HTTP interface that the server follows, so the page knows only what the watched nodes report about it (ForeignNode).
 import type { ClusterState } from "../http/contract.ts";
 import { type Find, findKey, readFind } from "../http/finds.ts";
 import type { PaceSample } from "../http/history.ts";
 import type { LogLine, ShownState } from "../http/reading.ts";
 import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../http/schema.ts";
 import { NodeRecord } from "./node-record.ts";
-import { listed } from "./words.ts";
+import { listed, sum } from "./words.ts";
 
-const FINDS_MAX = 50;
-const SAMPLES_MAX = 1_000;
-const FOREIGN_MAX = 24;
-/** A node without HTTP stays visible for this long after it has gone. */
+const MAX_FINDS = 50;
+const MAX_SPEED_SAMPLES = 1_000;
+const MAX_FOREIGN_NODES = 24;
+/** A foreign node stays visible for this long after its last message. */
 const GONE_SHOWN_SECONDS = 600;
 
+/** The schema of the event "cluster", written as an example: parseLike() takes the type and the default of each field from it. */
+const CLUSTER = {
+	nodes: [{ id: 0, pid: NUMBER, starts_at: NUMBER, ended_at: NUMBER, last_words: "" }],
+	is_paused: false,
+	/** The cut links, as pairs of node ids. */
+	cut: [[0]],
+	/** Filled in only if the cluster runs a class of students. */
+	lesson: { invitation: "", students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", last_words: "" }] },
+} satisfies Partial<Record<keyof ClusterState, unknown>>;
+
+export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
 export type Condition = "awake" | "asleep" | "starting" | "stopped" | "unknown";
 
+/** A connection between the nodes with the ids a and b, where a < b. */
 export interface ShownLink {
-	/** "5001-5002": the ids of both ends, the lower one first. */
+	/** For example "5001-5002". */
 	readonly key: string;
-	readonly one: number;
-	readonly other: number;
+	readonly a: number;
+	readonly b: number;
 	/** The node that opened the link; null if unknown. */
 	readonly dialler: number | null;
 	readonly isCut: boolean;
@@ -28,225 +43,207 @@ export interface ShownLink {
 
 export class Network {
 	nodes: readonly NodeRecord[] = [];
-	/** The page's server does not answer. */
-	isLost = false;
+	foreignNodes: readonly ForeignNode[] = [];
+	isServerLost = false;
 	/** null if the nodes do not belong to a cluster. */
 	cluster: typeof CLUSTER | null = null;
-	/** Id of the node whose details are shown; null for the first one. */
-	opened: number | null = null;
-	/** Whether the user of this page has cut a link. */
-	hasCut = false;
-	/** Oldest first. */
+	/** How each prime spread, oldest first. */
 	finds: readonly Find[] = [];
+	/** How each rumour (a test broadcast) spread, oldest first. */
 	rumours: readonly Find[] = [];
-	pace: readonly PaceSample[] = [];
-	/** The end of the last pause, in Unix seconds; Infinity during a pause. */
-	heldUntil = 0;
-	/** Nodes without HTTP, which are known only from the reports of others. */
-	foreignNodes: readonly ForeignNode[] = [];
-	/** Names of visitors by id. They are still credited after they have left. */
-	readonly visitors = new Map<number, string>();
-	/** The key (see findKey) of the prime whose announcement is replayed; null: the latest rumour is. */
-	shown: string | null = null;
-	/** The node that starts the next rumour; null: the same as the last time. */
-	starter: number | null = null;
-	/** Called after changes that should be visible at once. Routine updates are drawn with the next second. */
-	onChange: () => void = () => {};
-	/** Sends an order to the nodes, such as 5001/rumour. */
-	order = (path: string): Promise<Response> => fetch(path, { method: "POST" });
+	speeds: readonly PaceSample[] = [];
+	/** When the cluster's last pause ended, in Unix seconds; Infinity during a pause. */
+	pausedUntil = 0;
+	/** Names of people whose browsers are nodes, by node id. A name stays after its node has left, so that its primes are still credited. */
+	readonly visitorNames = new Map<number, string>();
 
-	/** Without the server the condition of the nodes is unknown. */
-	setLost(isLost: boolean): void {
-		this.isLost = isLost;
-		if (isLost) for (const node of this.nodes) node.setReach(null, "");
+	/** The node whose details are shown; null for the first one. */
+	selectedId: number | null = null;
+	/** The findKey() of the prime that the gossip view replays; null for the latest rumour. */
+	replayedKey: string | null = null;
+	/** The node that starts the next rumour; null for the one that started the last. */
+	starter: number | null = null;
+	hasUserCut = false;
+
+	/** Called after changes that should be visible at once. The frequent events "state" and "message" wait for the page's periodic redraw. */
+	onChange: () => void = () => {};
+	/** Sends a command, such as 5001/rumour. The page without a server replaces this function. */
+	post = (path: string): Promise<Response> => fetch(path, { method: "POST" });
+
+	setServerLost(isLost: boolean): void {
+		this.isServerLost = isLost;
+		if (isLost) for (const node of this.nodes) node.setReachable(null, "");
 		this.onChange();
 	}
 
-	/** Ignores unknown events and invalid data. */
+	/** Applies an event of the stream GET /nodes/events. Ignores unknown events and invalid data. */
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];
 		if (event === "nodes") this.#setNodes(listOf(data));
 		else if (event === "cluster") {
 			this.cluster = parseLike(CLUSTER, data);
-			this.heldUntil = this.cluster.is_paused ? Number.POSITIVE_INFINITY : Math.min(this.heldUntil, Date.now() / 1_000);
+			this.pausedUntil = this.cluster.is_paused ? Infinity : Math.min(this.pausedUntil, Date.now() / 1_000);
 		} else if (event === "find") this.finds = withFind(this.finds, readFind(data));
 		else if (event === "rumour") this.rumours = withFind(this.rumours, readFind(data));
-		else if (event === "pace") this.#addPace(data);
-		else if (event === "reach") node?.setReach(fields["reachable"] === true, textOf(fields["reason"], 1_000));
+		else if (event === "pace") this.#addSpeeds(data);
+		else if (event === "reach") node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000));
 		else if (event === "state" && node !== undefined) {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
-			node.pid = this.memberOf(node)?.pid ?? null;
+			node.pid = this.processOf(node)?.pid ?? null;
 		} else if (event === "message" && node !== undefined) {
-			const added = node.addLines(String(fields["boot"]), numberOf(fields["sequence"]) ?? 0, listOf(fields["entries"]));
-			for (const line of added) this.#copyToForeign(line, node);
+			const added = node.addEntries(String(fields["boot"]), numberOf(fields["sequence"]) ?? 0, listOf(fields["entries"]));
+			for (const line of added) this.#copyToForeignLog(line);
 		}
 		if (event === "reach" || event === "state") this.#updateForeignNodes();
 		if (event !== "message" && event !== "state") this.onChange();
 	}
 
-	/** Ids of the nodes that report to this page. */
-	get watched(): ReadonlySet<number | null> {
+	get watchedIds(): ReadonlySet<number | null> {
 		return new Set(this.nodes.map(({ id }) => id));
 	}
 
-	/** The states of the nodes that answer. */
-	get reporting(): readonly ShownState[] {
-		return this.nodes.flatMap(({ state, reachable }) => (state !== null && reachable === true ? state : []));
+	/** The states of the watched nodes that currently respond. */
+	get states(): readonly ShownState[] {
+		return this.nodes.flatMap(({ state, isReachable }) => (state !== null && isReachable === true ? state : []));
 	}
 
 	nameOf(id: number): string {
-		const { name = "" } = this.nodes.find((node) => node.id === id) ?? this.foreignNodes.find((foreign) => foreign.id === id) ?? {};
-		return this.visitors.get(id) ?? (name || String(id));
+		return this.visitorNames.get(id) ?? this.nodes.find((node) => node.id === id)?.name ?? String(id);
 	}
 
-	/** "Cole, Robinson and 3 more". */
-	namesOf(ids: readonly number[], most?: number): string {
+	/** For example "Cole, Robinson and 3 more". */
+	namesOf(ids: readonly number[], maxNames?: number): string {
 		const names = ids.map((id) => this.nameOf(id));
-		return listed(names, most);
+		return listed(names, maxNames);
 	}
 
-	/** The process of a node, if the page belongs to a cluster. */
-	memberOf({ id }: NodeRecord) {
-		return this.cluster?.nodes.find((member) => member.id === id);
+	/** Returns what the cluster reports about the node's process; undefined without a cluster. */
+	processOf({ id }: NodeRecord) {
+		return this.cluster?.nodes.find((process) => process.id === id);
 	}
 
-	/** Whether the link between these nodes is cut. */
-	readonly isCut = (one: number, other: number): boolean =>
-		this.cluster?.cut.some((pair) => pair.includes(one) && pair.includes(other)) === true;
+	readonly isCut = (a: number, b: number): boolean => this.cluster?.cut.some((pair) => pair.includes(a) && pair.includes(b)) === true;
 
-	/** A process that runs but does not answer yet counts as starting. */
 	conditionOf(node: NodeRecord): Condition {
-		const { reachable, state } = node;
-		if (reachable === true) return state === null ? "starting" : state.awake ? "awake" : "asleep";
-		const member = this.memberOf(node);
-		if (member === undefined) return reachable === null ? "unknown" : "stopped";
-		// A cluster starts some of its nodes one after another, and this one's turn has not come.
-		if (member.pid === null && member.ended_at === null) return "starting";
-		if (reachable === null) return member.pid === null ? "stopped" : "unknown";
-		// A process that has answered before is not starting: it hangs.
-		return member.starts_at !== null || (member.pid !== null && member.pid !== node.pid) ? "starting" : "stopped";
+		const { isReachable, state } = node;
+		if (isReachable === true && state === null) return "starting";
+		if (isReachable === true) return state!.awake ? "awake" : "asleep";
+		const process = this.processOf(node);
+		if (process === undefined) return isReachable === null ? "unknown" : "stopped";
+		// The cluster has not started this node yet.
+		if (process.pid === null && process.ended_at === null) return "starting";
+		if (isReachable === null) return process.pid === null ? "stopped" : "unknown";
+		// A process that has responded before, and no longer does, hangs: it counts as stopped.
+		const isNewProcess = process.pid !== null && process.pid !== node.pid;
+		return isNewProcess || process.starts_at !== null ? "starting" : "stopped";
 	}
 
+	/** The links that the nodes report, and those that are cut. */
 	get links(): ShownLink[] {
 		const links = new Map<string, ShownLink>();
-		const add = (one: number, other: number, dialler: number | null): void => {
-			const key = linkKey(one, other);
-			const [lower, higher] = [Math.min(one, other), Math.max(one, other)];
-			const known = links.get(key)?.dialler ?? null;
-			links.set(key, { key, one: lower, other: higher, dialler: dialler ?? known, isCut: this.isCut(one, other) });
+		const add = (a: number, b: number, dialler: number | null): void => {
+			const key = linkKey(a, b);
+			dialler ??= links.get(key)?.dialler ?? null;
+			links.set(key, { key, a: Math.min(a, b), b: Math.max(a, b), dialler, isCut: this.isCut(a, b) });
 		};
-		for (const { id, linked, ways, awake } of this.reporting)
+		for (const { id, linked, ways, awake } of this.states)
 			if (awake) for (const peer of linked) add(id, peer, ways.get(peer)?.isDialled === true ? id : null);
-		for (const [one = 0, other = 0] of this.cluster?.cut ?? []) add(one, other, null);
+		for (const [a = 0, b = 0] of this.cluster?.cut ?? []) add(a, b, null);
 		return [...links.values()];
 	}
 
-	/** Takes the list of nodes, which comes at the start of each stream and when a node joins. */
+	/** The server sends the list at the start of each stream and when it adds a node. If the old nodes are not on it, this is another network. */
 	#setNodes(list: readonly unknown[]): void {
 		const urls = list.map((item) => String(fieldsOf(item)["url"]));
-		const isSame = this.nodes.length > 0 && this.nodes.every((node, index) => node.url === urls[index]);
-		if (!isSame && this.nodes.length > 0) [this.finds, this.rumours, this.pace] = [[], [], []];
+		if (this.nodes.some((node, index) => node.url !== urls[index])) this.nodes = this.finds = this.rumours = this.speeds = [];
 		this.nodes = list.map((item, index) => {
 			const { id, name } = fieldsOf(item);
-			const known = isSame ? this.nodes[index] : undefined;
-			return known ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));
+			return this.nodes[index] ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));
 		});
 	}
 
-	/** After a reconnection the server repeats all samples. */
-	#addPace(raw: unknown): void {
-		const latest = this.pace.at(-1)?.at ?? 0;
+	/** Skips known samples, since the server repeats all of them after a reconnection. */
+	#addSpeeds(raw: unknown): void {
+		const latest = this.speeds.at(-1)?.at ?? 0;
 		const samples = parseLike([{ at: 0, squarings: [NUMBER] }], raw);
-		this.pace = [...this.pace, ...samples.filter(({ at }) => at > latest)].slice(-SAMPLES_MAX);
+		this.speeds = [...this.speeds, ...samples.filter(({ at }) => at > latest)].slice(-MAX_SPEED_SAMPLES);
 	}
 
-	/** Copies messages to and from a node without HTTP into the log of that node. */
-	#copyToForeign(line: LogLine, node: NodeRecord): void {
-		const other = line.kind === "fault" ? line.peer : line.received ? line.from : line.to;
-		const foreign = this.foreignNodes.find(({ id }) => id === other && id !== node.id);
-		foreign?.record.take([line.kind === "fault" ? line : { ...line, received: !line.received }]);
+	/** If a watched node's log line involves a foreign node, adds it to that node's log, with its direction reversed. */
+	#copyToForeignLog(line: LogLine): void {
+		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
+		if (line.kind === "fault") logOf(line.peer)?.append([line]);
+		else logOf(line.received ? line.from : line.to)?.append([{ ...line, received: !line.received }]);
 	}
 
 	#updateForeignNodes(): void {
-		const { watched, reporting } = this;
-		const met = new Set(reporting.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
-		for (const { ways } of reporting) for (const [id, { name }] of ways) if (name) this.visitors.set(id, name);
-		const before = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
-		this.foreignNodes = [...met]
-			.filter((id) => !watched.has(id))
-			.toSorted((one, other) => one - other)
-			.map((id) => describeForeign(id, reporting, before.get(id)))
+		const { watchedIds, states } = this;
+		// A node's "acquaintances" are its present and former peers.
+		const peers = new Set(states.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
+		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
+		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
+		this.foreignNodes = [...peers]
+			.filter((id) => !watchedIds.has(id))
+			.toSorted((a, b) => a - b)
+			.map((id) => describeForeignNode(id, states, previous.get(id)))
 			.filter(({ linked, lastSeen }) => linked.length > 0 || Date.now() / 1_000 - lastSeen < GONE_SHOWN_SECONDS)
-			.slice(0, FOREIGN_MAX);
+			.slice(0, MAX_FOREIGN_NODES);
 	}
 }
 
 export const network = new Network();
 
-/** Replaces an earlier report of the same prime or rumour. */
-function withFind(known: readonly Find[], find: Find | null): readonly Find[] {
-	if (find === null) return known;
-	const others = known.filter((one) => findKey(one) !== findKey(find));
-	return [...others, find].toSorted((one, other) => one.found - other.found).slice(-FINDS_MAX);
+/** Adds a prime or a rumour to the list, in place of any earlier report of it. */
+function withFind(finds: readonly Find[], find: Find | null): readonly Find[] {
+	if (find === null) return finds;
+	const others = finds.filter((other) => findKey(other) !== findKey(find));
+	return [...others, find].toSorted((a, b) => a.found - b.found).slice(-MAX_FINDS);
 }
 
-export function linkKey(one: number, other: number): string {
-	return one < other ? `${one}-${other}` : `${other}-${one}`;
+export function linkKey(a: number, b: number): string {
+	return a < b ? `${a}-${b}` : `${b}-${a}`;
 }
 
-/** A sample of what the server reports about a cluster. parseLike() takes the type and the default of each field from it. */
-const CLUSTER = {
-	nodes: [{ id: 0, pid: NUMBER, starts_at: NUMBER, ended_at: NUMBER, last_words: "" }],
-	is_paused: false,
-	cut: [[0]],
-	/** Present if the cluster is a class. */
-	lesson: { invitation: "", students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", last_words: "" }] },
-} satisfies Partial<Record<keyof ClusterState, unknown>>;
+export type ForeignNode = ReturnType<typeof describeForeignNode>;
 
-export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
-
-export type ForeignNode = ReturnType<typeof describeForeign>;
-
-/** Describes a node without HTTP from what the other nodes report about it. before: its description until now. */
-function describeForeign(
+/** Combines what the watched nodes report about a foreign node. Its log and the time at which it joined carry over from the previous description. */
+function describeForeignNode(
 	id: number,
-	reporting: readonly ShownState[],
-	before?: { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number },
+	states: readonly ShownState[],
+	previous?: { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number },
 ) {
-	const reports = reporting.flatMap(({ id: reporter, acquaintances }) =>
+	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
 		acquaintances.filter(({ peer }) => peer === id).map((report) => ({ ...report, reporter })),
 	);
-	const links = reporting.flatMap(({ ways }) => ways.get(id) ?? []);
-	const record = before?.record ?? new NodeRecord(-1, "", id);
-	const found = reporting.flatMap(({ discoveries }) => discoveries.flatMap(({ exponent, finder }) => (finder === id ? exponent : [])));
-	const faults = reports.flatMap(({ reporter, faults: some }) => some.map((fault) => ({ ...fault, reporter })));
+	const linkedSince = states.flatMap(({ ways }) => ways.get(id)?.since ?? []);
+	if (linkedSince.length > 0 && previous?.linked.length) linkedSince.push(previous.joinedAt);
+	const found = states.flatMap(({ discoveries }) => discoveries.flatMap(({ exponent, finder }) => (finder === id ? exponent : [])));
+	const violations = reports.flatMap(({ reporter, faults }) => faults.map((violation) => ({ ...violation, reporter })));
 	return {
 		id,
-		/** The name of its user, if it runs in a browser. */
-		name: links.find(({ name }) => name !== "")?.name ?? record.name,
-		/** Its messages, from the logs of the others. */
-		record,
-		/** The nodes that are connected to it. */
-		linked: reporting.filter(({ linked }) => linked.includes(id)).map((state) => state.id),
-		/** Unix seconds since which some node has been connected to it; 0 if unknown. */
-		joinedAt: links.length === 0 ? 0 : Math.min(...links.map(({ since }) => since), ...(before?.linked.length ? [before.joinedAt] : [])),
-		/** Unix seconds of its last message; 0 before the first. */
+		/** Its messages, from the logs of the watched nodes. */
+		record: previous?.record ?? new NodeRecord(-1, "", id),
+		/** The watched nodes that are connected to it. */
+		linked: states.filter(({ linked }) => linked.includes(id)).map((state) => state.id),
+		/** Since when some node has been connected to it, in Unix seconds; 0 if unknown. */
+		joinedAt: linkedSince.length === 0 ? 0 : Math.min(...linkedSince),
+		/** The time of its last message, in Unix seconds; 0 before the first. */
 		lastSeen: Math.max(0, ...reports.map(({ heard }) => heard ?? 0)),
 		evictedBy: reports.filter(({ evicted }) => evicted !== null).map(({ reporter }) => reporter),
-		/** The number of messages that the reporting nodes received from it, and sent to it. */
-		received: reports.reduce((sum, { messages_received }) => sum + messages_received, 0),
-		sent: reports.reduce((sum, { messages_sent }) => sum + messages_sent, 0),
+		/** How many messages the watched nodes received from it, and sent to it. */
+		received: sum(reports.map((report) => report.messages_received)),
+		sent: sum(reports.map((report) => report.messages_sent)),
 		/** Its protocol violations, newest first. */
-		faults: [...Map.groupBy(faults, ({ error }) => error)]
-			.map(([error, same]) => ({
+		violations: [...Map.groupBy(violations, ({ error }) => error)]
+			.map(([error, group]) => ({
 				error,
-				count: same.reduce((sum, { count }) => sum + count, 0),
-				last: Math.max(...same.map(({ last }) => last)),
-				reportedBy: same.map(({ reporter }) => reporter),
+				count: sum(group.map(({ count }) => count)),
+				last: Math.max(...group.map(({ last }) => last)),
+				reportedBy: group.map(({ reporter }) => reporter),
 			}))
-			.toSorted((one, other) => other.last - one.last),
+			.toSorted((a, b) => b.last - a.last),
 		/** Exponents of the primes that it found. */
-		found: [...new Set(found)].toSorted((one, other) => one - other),
+		found: [...new Set(found)].toSorted((a, b) => a - b),
 	};
 }

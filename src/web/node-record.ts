@@ -1,99 +1,97 @@
-// The page's record of one node: its last state, its latest messages, and whether it answers.
-// Guarantees bounded memory whatever the node sends.
+// What the page knows about one node: its last state, its latest messages, and whether it responds. Network (network.ts) updates it from the server's
+// events. All lists have a maximum length, whatever the node sends.
 import { type Fault, type LogLine, type Message, readLine, readState, type ShownState } from "../http/reading.ts";
 import { isRoutine } from "./routine-messages.ts";
-import { thisSecond } from "./words.ts";
+import { nowSeconds } from "./words.ts";
 
-const LINES_MAX = 400;
-/** PRIMEs and messages of unknown types are kept separately, so that routine messages do not push them out. */
-const NOTABLE_MAX = 200;
-const FAULTS_MAX = 50;
-const TYPES_MAX = 16;
-const GONE_MAX = 16;
+export const MAX_MESSAGES = 400;
+const MAX_NOTABLE_MESSAGES = 200;
+const MAX_VIOLATIONS = 50;
+const MAX_TYPES = 16;
+const MAX_EVICTED_PEERS = 16;
 /** An evicted peer stays in the list for this long, crossed out. */
-const GONE_SHOWN_SECONDS = 120;
+const EVICTED_SHOWN_SECONDS = 120;
 
 export class NodeRecord {
-	/** Its place in the server's list; -1 for a node without HTTP. */
+	/** Its index in the server's list; -1 for a node that is known only from the reports of others. */
 	readonly index: number;
 	readonly url: string;
 	id: number | null;
-	/** null while it is not known. */
-	reachable: boolean | null = null;
-	/** Why it does not answer. */
+	name: string;
+	/** null while unknown. */
+	isReachable: boolean | null = null;
+	/** Why it does not respond. */
 	reason = "";
-	/** Unix seconds since which it does not answer; null if it answers, or did not when this page was opened. */
+	/** When it stopped responding, in Unix seconds; null if it responds, or was already down when the page was opened. */
 	silentSince: number | null = null;
 	state: ShownState | null = null;
 	/** The process that sent the state; null if the node does not belong to a cluster. */
 	pid: number | null = null;
-	/** Newest first, like the next two. */
-	lines: readonly Message[] = [];
-	/** Those that are not routine; kept for longer. */
+	/** Newest first, like the next two lists. */
+	messages: readonly Message[] = [];
+	/** The messages that are not routine, stored a second time so that routine traffic cannot push them out. */
 	notable: readonly Message[] = [];
-	faults: readonly Fault[] = [];
-	/** The types of all messages so far. */
+	/** Protocol violations by its peers. */
+	violations: readonly Fault[] = [];
+	violationCount = 0;
+	/** The message types seen so far. */
 	readonly types = new Set<string>();
-	faultCount = 0;
-	readonly #nameBefore: string;
-	#behind = 0;
-	/** The run of the node's process that wrote the latest log entry, and the number of that entry. */
+	#clockLagSeconds = 0;
+	/** The values of the last call of addEntries(). */
 	#boot = "";
 	#sequence = 0;
 
-	/** nameBefore: the name that the server reports until the node's state arrives; "" if there is none. */
-	constructor(index: number, url: string, id: number | null, nameBefore = "") {
+	/** The name is used until the node's state arrives. */
+	constructor(index: number, url: string, id: number | null, name = "") {
 		this.index = index;
 		this.url = url;
 		this.id = id;
-		this.#nameBefore = nameBefore;
-	}
-
-	get name(): string {
-		return this.state?.name ?? (this.#nameBefore || String(this.id ?? this.url));
+		this.name = name || String(id ?? url);
 	}
 
 	/** Peers that it evicted recently and that have not come back. */
-	get gone(): readonly number[] {
-		const evicted = this.state?.acquaintances.filter(({ evicted: at }) => at !== null && thisSecond() - at < GONE_SHOWN_SECONDS) ?? [];
-		return evicted.flatMap(({ peer }) => (peer === null || this.state?.peers.has(peer) === true ? [] : peer)).slice(-GONE_MAX);
+	get evictedPeers(): readonly number[] {
+		const recent = this.state?.acquaintances.filter(({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS);
+		return (recent ?? []).flatMap(({ peer }) => (peer === null || this.state!.peers.has(peer) ? [] : peer)).slice(-MAX_EVICTED_PEERS);
 	}
 
-	/** reachable: null if unknown. */
-	setReach(reachable: boolean | null, reason: string): void {
-		if (reachable === false && this.reachable === true) this.silentSince = thisSecond();
-		if (reachable === true) this.silentSince = null;
-		this.reachable = reachable;
+	setReachable(isReachable: boolean | null, reason: string): void {
+		if (isReachable === false && this.isReachable === true) this.silentSince = nowSeconds();
+		if (isReachable === true) this.silentSince = null;
+		this.isReachable = isReachable;
 		this.reason = reason;
 	}
 
-	/** behind: seconds by which the node's clock is slow; unchanged if not given. */
-	setState(raw: unknown, behind = this.#behind): void {
-		this.#behind = behind;
-		this.state = readState(raw, behind);
+	/** The times in the state are corrected by the lag of the node's clock. */
+	setState(raw: unknown, clockLagSeconds = this.#clockLagSeconds): void {
+		this.#clockLagSeconds = clockLagSeconds;
+		this.state = readState(raw, clockLagSeconds);
 		this.id = this.state.id;
+		this.name = this.state.name;
 	}
 
-	/** Adds the entries that are new. boot: differs after each start of the node's process. sequence: how many entries it has written since. */
-	addLines(boot: string, sequence: number, entries: readonly unknown[]): LogLine[] {
+	/**
+	 * Adds the latest entries of the node's log and returns those that are new; the server repeats entries after a reconnection.
+	 * `boot` changes with each start of the node's process, and `sequence` counts the entries that it has written since.
+	 */
+	addEntries(boot: string, sequence: number, entries: readonly unknown[]): LogLine[] {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;
 		this.#boot = boot;
 		this.#sequence = sequence;
 		const added = entries.slice(Math.max(0, entries.length - newCount)).map((entry) => readLine(entry, this.id ?? 0));
-		this.take(added);
+		this.append(added);
 		return added;
 	}
 
-	/** Newest last. */
-	take(added: readonly LogLine[]): void {
-		const newest = added.toReversed();
-		const faults = newest.filter((line) => line.kind === "fault");
-		const messages = newest.filter((line) => line.kind === "message");
+	/** Expects the oldest line first. */
+	append(lines: readonly LogLine[]): void {
+		const violations = lines.filter((line) => line.kind === "fault").toReversed();
+		const messages = lines.filter((line) => line.kind === "message").toReversed();
 		const notable = messages.filter((message) => !isRoutine(message));
-		this.faults = faults.concat(this.faults).slice(0, FAULTS_MAX);
-		this.lines = messages.concat(this.lines).slice(0, LINES_MAX);
-		this.notable = notable.concat(this.notable).slice(0, NOTABLE_MAX);
-		this.faultCount += faults.length;
-		for (const { type } of messages.toReversed()) if (this.types.size < TYPES_MAX) this.types.add(type);
+		this.violations = violations.concat(this.violations).slice(0, MAX_VIOLATIONS);
+		this.messages = messages.concat(this.messages).slice(0, MAX_MESSAGES);
+		this.notable = notable.concat(this.notable).slice(0, MAX_NOTABLE_MESSAGES);
+		this.violationCount += violations.length;
+		for (const { type } of messages.toReversed()) if (this.types.size < MAX_TYPES) this.types.add(type);
 	}
 }

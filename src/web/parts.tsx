@@ -1,43 +1,21 @@
-// What several views share: rate-limited drawing, the size of pictures, parts that are redrawn only after a change, and the notation of 2^p - 1.
+// Small components, hooks and rendering helpers that several views and pages share.
 import type { ComponentChild } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { grouped } from "./words.ts";
 
-/** Redraws its content only when the stamp changes, which keeps a page with many parts fast. */
-export function Memo({ stamp, draw }: { readonly stamp: string | number; readonly draw: () => ComponentChild }) {
-	return <>{useMemo(draw, [stamp])}</>;
-}
+/** The height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
+export const PICTURE_HEIGHT = 480;
+/** Pictures that are narrower than this use shorter labels. */
+export const NARROW_WIDTH = 480;
+/** At this font size of the root element, one SVG unit is one pixel. */
+const BASE_FONT_PX = 15;
+/** A longer gap between two frames counts as this long, so that an animation in a hidden tab resumes where it was. */
+const MAX_FRAME_MS = 100;
+const DRAW_INTERVAL_MS = 400;
+/** If drawing takes longer than this, the page is drawn only once a second: the browser's layout and painting cost several times as much again. */
+const SLOW_DRAW_MS = 5;
 
-/** The height of the pictures, in the units of a drawing (see useDrawingSize()). */
-export const HEIGHT = 480;
-/** Narrower pictures use shorter texts. */
-export const NARROW = 480;
-
-/** The font size of the root element at which one unit of a drawing is one pixel. */
-const USUAL_FONT = 15;
-
-/** The size of a drawing: as wide as the available space, and scaled with the text on large screens. */
-export function useDrawingSize() {
-	const box = useRef<HTMLDivElement>(null);
-	const [{ space, zoom }, setSize] = useState({ space: 0, zoom: 1 });
-	// Before the browser draws, so that the page does not appear without its pictures first.
-	useLayoutEffect(() => {
-		const measure = (): void => {
-			const font = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-			setSize({ space: box.current!.clientWidth, zoom: font / USUAL_FONT });
-		};
-		measure();
-		const observer = new ResizeObserver(measure);
-		observer.observe(box.current!);
-		return () => observer.disconnect();
-	}, []);
-	const width = space / zoom;
-	/** The attributes of its svg element; height and width are in the drawing's own units. */
-	const frame = (height: number) => ({ width: space, height: height * zoom, viewBox: `0 0 ${width} ${height}` });
-	return { box, width, frame };
-}
-
-/** The number 2^p - 1 for the eye, and in words for screen readers. */
+/** Shows the number 2^p - 1, with a spoken form for screen readers. */
 export function Mersenne({ exponent }: { readonly exponent: number }) {
 	return (
 		<span class="mersenne">
@@ -45,18 +23,13 @@ export function Mersenne({ exponent }: { readonly exponent: number }) {
 				2<sup>{grouped(exponent)}</sup>
 				{" \u2212 1"}
 			</span>
-			<span class="for-readers">{`two to the power of ${grouped(exponent)}, minus 1`}</span>
+			<span class="sr-only">{`two to the power of ${grouped(exponent)}, minus 1`}</span>
 		</span>
 	);
 }
 
-/** The first row of a table. */
 export function TableHead({ names }: { readonly names: readonly string[] }) {
-	const cells = names.map((name) => (
-		<th key={name} scope="col">
-			{name}
-		</th>
-	));
+	const cells = names.map((name) => <th scope="col">{name}</th>);
 	return (
 		<thead>
 			<tr>{cells}</tr>
@@ -64,24 +37,85 @@ export function TableHead({ names }: { readonly names: readonly string[] }) {
 	);
 }
 
-const DRAW_EVERY_MS = 400;
-/** A page that takes longer than this to draw is drawn only once a second, since the browser's layout and painting cost several times as much again. */
-const SLOW_DRAWING_MS = 5;
+/** Calls `draw` again only when the stamp changes, which keeps a page with many elements fast. */
+export function Memo({ stamp, draw }: { readonly stamp: string; readonly draw: () => ComponentChild }) {
+	return <>{useMemo(draw, [stamp])}</>;
+}
 
-/** Returns a function that requests a drawing. Frequent requests are combined, and a hidden page is not drawn. */
+/** Joins CSS class names, and skips those whose condition is false. */
+export function classes(...names: readonly (string | false | undefined)[]): string {
+	return names.filter(Boolean).join(" ");
+}
+
+export type Point = { readonly x: number; readonly y: number };
+
+/** Returns the point at this fraction of the way from a to b. */
+export function interpolate(a: Point, b: Point, fraction: number): Point {
+	return { x: a.x + (b.x - a.x) * fraction, y: a.y + (b.y - a.y) * fraction };
+}
+
+/** Returns a function that renders the component again, for data that lives outside of Preact's state. */
+export function useRedraw(): () => void {
+	const [, setState] = useState({});
+	return () => setState({});
+}
+
+/**
+ * Sizes an SVG picture to fill the width of its container, and to scale with the font on large screens. Attach `box` to the container, and spread
+ * `svgSize(height)` into the svg element. `width` and `height` are in SVG units; `width` is 0 in the first rendering.
+ */
+export function useDrawingSize() {
+	const box = useRef<HTMLDivElement>(null);
+	const [{ widthPx, zoom }, setSize] = useState({ widthPx: 0, zoom: 1 });
+	// A layout effect runs before the browser paints, so the page never appears without its pictures.
+	useLayoutEffect(() => {
+		const measure = (): void => {
+			const fontPx = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
+			setSize({ widthPx: box.current!.clientWidth, zoom: fontPx / BASE_FONT_PX });
+		};
+		measure();
+		const observer = new ResizeObserver(measure);
+		observer.observe(box.current!);
+		return () => observer.disconnect();
+	}, []);
+	const width = widthPx / zoom;
+	const svgSize = (height: number) => ({ width: widthPx, height: height * zoom, viewBox: `0 0 ${width} ${height}` });
+	return { box, width, svgSize };
+}
+
+export function prefersReducedMotion(): boolean {
+	return matchMedia("(prefers-reduced-motion: reduce)").matches;
+}
+
+/** While `isRunning`, calls `onFrame` before each frame that the browser paints. */
+export function useAnimationFrames(isRunning: boolean, onFrame: (elapsedMs: number) => void): void {
+	useEffect(() => {
+		if (!isRunning) return undefined;
+		let previous = performance.now();
+		const run = (now: number): void => {
+			onFrame(Math.min(MAX_FRAME_MS, Math.max(0, now - previous)));
+			previous = now;
+			frame = requestAnimationFrame(run);
+		};
+		let frame = requestAnimationFrame(run);
+		return () => cancelAnimationFrame(frame);
+	}, [isRunning]);
+}
+
+/** Returns a function that schedules a call of `draw`. Frequent requests are combined, and a hidden page is not drawn. */
 export function throttled(draw: () => void): () => void {
-	let isRequested = false;
+	let isScheduled = false;
 	let earliest = 0;
 	const run = () => {
-		isRequested = false;
+		isScheduled = false;
 		const start = performance.now();
 		draw();
-		const isSlow = performance.now() - start > SLOW_DRAWING_MS;
-		earliest = start + (isSlow ? 1_000 : DRAW_EVERY_MS);
+		const isSlow = performance.now() - start > SLOW_DRAW_MS;
+		earliest = start + (isSlow ? 1_000 : DRAW_INTERVAL_MS);
 	};
 	return () => {
-		if (isRequested) return;
-		isRequested = true;
+		if (isScheduled) return;
+		isScheduled = true;
 		setTimeout(() => requestAnimationFrame(run), Math.max(0, earliest - performance.now()));
 	};
 }

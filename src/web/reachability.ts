@@ -1,30 +1,32 @@
-// Which nodes can reach each other over links, and how many cuts it takes to partition a network. Pure functions.
+// Two graph algorithms for the gossip view: which nodes are connected, and how many ways there are to split a network by cutting links.
 import type { ShownLink } from "./network.ts";
 
-type Ends = Pick<ShownLink, "one" | "other">;
+type Edge = Pick<ShownLink, "a" | "b">;
 
-/** All nodes that can be reached from this one over the links. */
-export function reachable(links: readonly Ends[], from: number): ReadonlySet<number> {
-	const found = new Set([from]);
+/** Breadth-first search. The loop also visits the nodes that it adds to the set. */
+export function reachableNodes(links: readonly Edge[], start: number): ReadonlySet<number> {
+	const found = new Set([start]);
 	for (const node of found)
-		for (const { one, other } of links) {
-			if (one === node) found.add(other);
-			if (other === node) found.add(one);
+		for (const { a, b } of links) {
+			if (a === node) found.add(b);
+			if (b === node) found.add(a);
 		}
 	return found;
 }
 
-/** Counts the ways to cut this many links, and how many of them partition the network. */
-export function countCuts(links: readonly Ends[], cuts: number): { readonly all: number; readonly partitioning: number } {
-	const nodes = new Set(links.flatMap(({ one, other }) => [one, other]));
-	const [first = 0] = nodes;
-	let [all, partitioning] = [0, 0];
-	const cut = (left: readonly Ends[], from: number, more: number): void => {
-		if (more === 0) {
-			all++;
-			if (reachable(left, first).size < nodes.size) partitioning++;
-		} else for (let index = from; index <= left.length - more; index++) cut(left.toSpliced(index, 1), index, more - 1);
+/** Tries every way to cut `cuts` of the links. Returns how many there are, and how many of them partition the network. */
+export function countCuts(links: readonly Edge[], cuts: number) {
+	const nodes = new Set(links.flatMap(({ a, b }) => [a, b]));
+	const [start = 0] = nodes;
+	const counts = { all: 0, partitioning: 0 };
+	const tryCuts = (remaining: readonly Edge[], minIndex: number, cutsLeft: number): void => {
+		if (cutsLeft > 0) {
+			for (let index = minIndex; index < remaining.length; index++) tryCuts(remaining.toSpliced(index, 1), index, cutsLeft - 1);
+			return;
+		}
+		counts.all++;
+		if (reachableNodes(remaining, start).size < nodes.size) counts.partitioning++;
 	};
-	cut(links, 0, cuts);
-	return { all, partitioning };
+	tryCuts(links, 0, cuts);
+	return counts;
 }

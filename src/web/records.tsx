@@ -1,4 +1,5 @@
-// The record primes of history, and a row of their years that shows how far a network has come: its largest prime was once the largest known of all.
+// Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and the phones (join/phone.tsx) show them as a timeline,
+// on which an audience sees which year its network has caught up with.
 import { grouped } from "./words.ts";
 import "./style/records.css";
 
@@ -11,17 +12,17 @@ interface HistoricPrime {
 	readonly story: string;
 }
 
-/** A phone tests this exponent to compare its speed with SWAC's. */
+/** A phone times its test of this exponent, for comparison with the computer SWAC. */
 export const TIMED_EXPONENT = 2_203;
 
 /** Each fact has a source: the PrimePages (t5k.org), MacTutor, or the paper that announced the prime. */
 export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 127, year: 1876, by: "by hand", story: "\u00c9douard Lucas proved by hand that it is prime." },
-	{ exponent: 521, year: 1952, by: "SWAC", story: "SWAC, a computer in Los Angeles, found it in a night of January." },
-	{ exponent: 607, year: 1952, by: "SWAC", story: "SWAC found it in the same night as the one before." },
+	{ exponent: 521, year: 1952, by: "SWAC", story: "SWAC, a computer in Los Angeles, found it one night in January." },
+	{ exponent: 607, year: 1952, by: "SWAC", story: "SWAC found it on the same night as the previous one." },
 	{ exponent: 1_279, year: 1952, by: "SWAC", story: "It was the third of five that SWAC found in a year." },
 	{ exponent: TIMED_EXPONENT, year: 1952, by: "SWAC", story: "The computer SWAC worked on it for 59 minutes." },
-	{ exponent: 2_281, year: 1952, by: "SWAC", story: "SWAC found it two days after the one before." },
+	{ exponent: 2_281, year: 1952, by: "SWAC", story: "SWAC found it two days after the previous one." },
 	{ exponent: 3_217, year: 1957, by: "BESK", story: "Hans Riesel found it with BESK, a computer in Sweden." },
 	{ exponent: 4_253, year: 1961, by: "IBM 7090", story: "An IBM 7090 found it overnight, and the same printout had a larger one." },
 	{ exponent: 4_423, year: 1961, by: "IBM 7090", story: "An IBM 7090 found it overnight." },
@@ -37,12 +38,12 @@ export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 216_091, year: 1985, by: "Slowinski", story: "David Slowinski found it." },
 ];
 
-/** The latest record that a network has reached whose largest prime has this exponent. */
-export function reachedBy(exponent: number): HistoricPrime | undefined {
+/** Returns the last entry of HISTORY that is not larger than this exponent. */
+export function latestRecordReached(exponent: number): HistoricPrime | undefined {
 	return HISTORY.findLast((record) => record.exponent <= exponent);
 }
 
-/** largest: exponent of the largest prime of the network. */
+/** The timeline: the first prime of each year. `largest` is the exponent of the network's largest prime. */
 export function Records({ largest }: { readonly largest: number }) {
 	const years = HISTORY.filter(({ year }, index) => HISTORY[index - 1]?.year !== year);
 	return (
@@ -51,7 +52,7 @@ export function Records({ largest }: { readonly largest: number }) {
 				<li key={year} class={exponent <= largest ? "reached" : undefined}>
 					<b>{year}</b>
 					<span>{by}</span>
-					<span class="for-readers">{`, 2 to the power of ${grouped(exponent)}, minus 1: ${exponent <= largest ? "reached" : "not reached yet"}`}</span>
+					<span class="sr-only">{`, 2 to the power of ${grouped(exponent)}, minus 1: ${exponent <= largest ? "reached" : "not reached yet"}`}</span>
 				</li>
 			))}
 		</ol>

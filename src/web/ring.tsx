@@ -1,142 +1,109 @@
-// Where a message travels: the nodes in a ring, their links, and the copies in transit at the present position of the replay. Arrow keys move from node to
-// node, and from link to link.
+// The left picture of the gossip view: the nodes in a ring, their links, and the copies of the message that are in transit at the current position of the
+// replay. Nodes and links can be clicked, or operated by keyboard. Their colours come from CSS classes (gossip.css).
 import { type BroadcastProps, hasArrived, hasMissed, informedNodes, progressOf, type ShownNode } from "./broadcast.ts";
 import { network, type ShownLink } from "./network.ts";
-import { HEIGHT, Memo, NARROW, useDrawingSize } from "./parts.tsx";
+import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "./parts.tsx";
 import { shortened } from "./words.ts";
 
-const NAME_CHARACTERS = { wide: 16, narrow: 11 } as const;
-/** With more nodes the names are written along the spokes; with still more they appear only under the pointer. */
-const UPRIGHT_MAX = 24;
-const NAMED_MAX = 64;
+/** With more nodes than this, the names point outwards like spokes. */
+const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
+/** With more nodes than this, a name is normally hidden until the pointer is over its node. */
+const MAX_NODES_WITH_NAMES = 64;
+const ARROW_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
 
-/** Seconds between two PINGs on a link. */
-const PING_SECONDS = 5;
-
-/** A different moment for each link, so that they do not all ping at once. */
-function pingDelay({ one, other }: ShownLink): number {
-	return ((one * 7 + other * 13) % 50) * (PING_SECONDS / 50);
+/** What a click on a node does. */
+export interface NodeAction {
+	readonly label: string;
+	readonly run: () => void;
 }
-
-/** Places the nodes clockwise from the top, with space for their names. */
-function layOut(nodes: readonly ShownNode[], width: number) {
-	const count = Math.max(1, nodes.length);
-	const isNarrow = width < NARROW;
-	const characters = NAME_CHARACTERS[isNarrow ? "narrow" : "wide"];
-	const longest = count > NAMED_MAX ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(characters, name.length)));
-	const isSpoked = count > UPRIGHT_MAX && count <= NAMED_MAX;
-	// Estimated: the space beside a node, and the width of a letter for each letter.
-	const nameWidth = isSpoked ? 20 + 7.2 * longest : isNarrow ? 24 + 7.6 * longest : 42 + 10.2 * longest;
-	const radius = Math.max(50, Math.min(width / 2 - nameWidth, HEIGHT / 2 - (isSpoked ? nameWidth : 50)));
-	const points = nodes.map(({ id }, index) => {
-		const angle = (2 * Math.PI * index) / count - Math.PI / 2;
-		/** The direction away from the centre, in which the name is written. */
-		const [right, down] = count === 1 ? [0, 0] : [Math.cos(angle), Math.sin(angle)];
-		return [id, { x: width / 2 + radius * right, y: radius * down, right, down, angle }] as const;
-	});
-	return {
-		points: new Map(points),
-		characters,
-		/** Differs if the layout does. */
-		stamp: `${width} ${radius} ${count}`,
-		/** The radius of a node's circle. */
-		size: Math.max(1.5, Math.min(isNarrow ? 15 : 21, (2.1 * radius) / count)),
-		height: isNarrow ? 2 * radius + (isSpoked ? 2 * nameWidth : 90) : HEIGHT,
-		isNarrow,
-		isSpoked,
-		isCrowded: count > NAMED_MAX,
-	};
-}
-
-/** What a click on a node does: as text, and as an order to the server. */
-export type ClickAction = readonly [label: string, order: string];
 
 interface RingProps extends BroadcastProps {
 	readonly links: readonly ShownLink[];
-	readonly actionOf: (node: ShownNode) => ClickAction;
-	readonly onNode: (node: ShownNode, order: string) => void;
-	/** Undefined if links cannot be cut. */
-	readonly onLink: ((link: ShownLink) => void) | undefined;
+	readonly actionOf: (node: ShownNode) => NodeAction;
+	/** null if links cannot be cut. */
+	readonly onLinkClick: ((link: ShownLink) => void) | null;
 }
 
 export function Ring(props: RingProps) {
-	const { broadcast, position, nodes, links, fallback, actionOf, onNode, onLink } = props;
-	const { box, width, frame } = useDrawingSize();
+	const { broadcast, position, nodes, links, fallback, actionOf, onLinkClick } = props;
+	const { box, width, svgSize } = useDrawingSize();
 	const layout = layOut(nodes, width);
-	const { points, size, height, stamp } = layout;
+	const { points, nodeRadius, height } = layout;
 	const transmissions = (broadcast?.transmissions ?? []).filter(({ from, to }) => points.has(from) && points.has(to));
-	/** How each link has been used so far, as a CSS class. */
-	const uses = new Map<string, string>();
+	/** For each link that has carried a copy so far, its CSS class. */
+	const linkClasses = new Map<string, string>();
 	for (const transmission of transmissions) {
 		const { link, end, outcome } = transmission;
 		if (end > position || !hasArrived(transmission)) continue;
-		if (outcome === "first copy") uses.set(link, transmission === fallback ? "delivered fallback" : "delivered");
-		else if (!uses.has(link)) uses.set(link, "duplicate");
+		if (outcome === "first copy") linkClasses.set(link, classes("delivered", transmission === fallback && "fallback"));
+		else if (!linkClasses.has(link)) linkClasses.set(link, "duplicate");
 	}
+	const openKeys = new Set(links.map(({ key }) => key));
+	/** Links that carried a copy and have been closed since. */
+	const closedLinks = [...linkClasses].filter(([key]) => !openKeys.has(key));
 	const inTransit = transmissions.filter(({ start, end, outcome }) => start < position && (end > position || outcome === "in transit"));
-	const present = new Set(links.map(({ key }) => key));
-	const closed = [...uses].filter(([key]) => !present.has(key));
 	const informed = new Set(broadcast === null ? [] : informedNodes(broadcast, position));
-	const drawLink = (link: ShownLink) => {
-		const { key, one, other, isCut } = link;
-		const [start, end] = [points.get(one), points.get(other)];
+
+	const drawLink = (link: ShownLink, index: number) => {
+		const { key, a, b, isCut } = link;
+		const start = points.get(a);
+		const end = points.get(b);
 		if (start === undefined || end === undefined) return null;
 		const line = { x1: start.x, y1: start.y, x2: end.x, y2: end.y };
-		const label = `${isCut ? "Restore" : "Cut"} the link between ${network.nameOf(one)} and ${network.nameOf(other)}`;
+		const label = `${isCut ? "Restore" : "Cut"} the link between ${network.namesOf([a, b])}`;
+		const asButton = onLinkClick && {
+			role: "button" as const,
+			tabindex: index === 0 ? 0 : -1,
+			"aria-label": label,
+			onClick: () => onLinkClick(link),
+		};
+		// An arbitrary offset of up to 5 s, so that the animated PINGs do not all start together.
+		const animationDelay = `${-((a * 7 + b * 13) % 50) / 10}s`;
 		return (
-			<g
-				key={key}
-				class={`link ${isCut ? "cut" : (uses.get(key) ?? "")}`}
-				data-link={key}
-				{...(onLink === undefined ? {} : { role: "button", tabindex: link === links[0] ? 0 : -1, "aria-label": label })}
-				onClick={() => onLink?.(link)}
-			>
-				{onLink !== undefined && <title>{label}</title>}
+			<g key={key} class={classes("link", isCut ? "cut" : linkClasses.get(key))} data-link={key} {...asButton}>
+				{asButton && <title>{label}</title>}
 				<line class="hit-area" {...line} />
 				<line class="line" {...line} />
-				{!isCut && <line class="ping" {...line} pathLength="1" style={{ animationDelay: `${-pingDelay(link)}s` }} />}
+				{!isCut && <line class="ping" {...line} pathLength="1" style={{ animationDelay }} />}
 				{isCut && <path d={`M${(start.x + end.x) / 2 - 5} ${(start.y + end.y) / 2 - 5}l10 10m0 -10l-10 10`} />}
 			</g>
 		);
 	};
 	const drawNode = (node: ShownNode, index: number) => {
 		const firstCopy = broadcast?.firstCopies.get(node.id);
-		const isUnconfirmed = broadcast?.isRumour === false && firstCopy !== null && node.hasConfirmed === false;
-		const isFallback = firstCopy !== undefined && firstCopy !== null && firstCopy === fallback;
-		const reception = informed.has(node.id)
-			? `informed${isUnconfirmed ? " unconfirmed" : ""}${isFallback ? " fallback" : ""}`
-			: hasMissed(props, node)
-				? "missed"
-				: "";
-		const [action, order] = actionOf(node);
-		const shown = { node, reception, isOriginator: firstCopy === null, isTabStop: index === 0, action };
-		return (
-			<Memo
-				key={node.id}
-				stamp={`${stamp} ${order} ${JSON.stringify(shown)}`}
-				draw={() => <RingNode {...shown} layout={layout} onClick={() => onNode(node, order)} />}
-			/>
+		const isOriginator = firstCopy === null;
+		const isInformed = informed.has(node.id);
+		const isMissed = hasMissed(props, node);
+		const className = classes(
+			"node",
+			isOriginator && "originator",
+			isInformed && "informed",
+			isInformed && !isOriginator && !broadcast!.isRumour && node.hasConfirmed === false && "unconfirmed",
+			isInformed && !isOriginator && firstCopy === fallback && "fallback",
+			isMissed && "missed",
+			node.absence !== "" && "absent",
 		);
+		const status = (isOriginator && "sent it") || (isInformed && "received it") || (isMissed && "missed it") || "";
+		const nodeProps = { node, className, status, isOriginator, isTabStop: index === 0, action: actionOf(node) };
+		return <Memo key={node.id} stamp={layout.stamp + JSON.stringify(nodeProps)} draw={() => <RingNode {...nodeProps} layout={layout} />} />;
 	};
-	const linkStamp = links.map(({ key, isCut }) => `${key}${isCut ? "x" : (uses.get(key) ?? "")}`).join();
+	const linkStamp = links.map(({ key, isCut }) => `${key} ${isCut} ${linkClasses.get(key)}`).join();
 	return (
-		<div ref={box} class={`picture ring${layout.isNarrow || layout.isSpoked ? " compact" : ""}${layout.isCrowded ? " crowded" : ""}`}>
-			<svg {...frame(height)} role="group" aria-label="The nodes and their links; arrows go from one to the next" onKeyDown={onKey}>
+		<div ref={box} class={classes("picture ring", (layout.isNarrow || layout.hasSpokes) && "compact", layout.isCrowded && "crowded")}>
+			<svg {...svgSize(height)} role="group" aria-label="The nodes and their links; use the arrow keys to move" onKeyDown={onKeyDown}>
 				<g transform={`translate(0 ${height / 2})`}>
-					<Memo stamp={`${stamp} ${linkStamp} ${onLink === undefined}`} draw={() => links.map(drawLink)} />
-					{closed.map(([key, use]) => {
+					<Memo stamp={`${layout.stamp} ${linkStamp} ${onLinkClick === null}`} draw={() => links.map(drawLink)} />
+					{closedLinks.map(([key, className]) => {
 						const [start, end] = key.split("-").map((id) => points.get(Number(id))!);
 						return (
-							<g key={key} class={`link ${use}`}>
+							<g key={key} class={`link ${className}`}>
 								<path class="line" d={`M${start!.x} ${start!.y}L${end!.x} ${end!.y}`} />
 							</g>
 						);
 					})}
 					{inTransit.map((transmission) => {
-						const [start, end] = [points.get(transmission.from)!, points.get(transmission.to)!];
-						const progress = progressOf(transmission, position);
-						const [x, y] = [start.x + (end.x - start.x) * progress, start.y + (end.y - start.y) * progress];
-						return <circle class="message" cx={x} cy={y} r={size / 3 + 0.5} />;
+						const { x, y } = interpolate(points.get(transmission.from)!, points.get(transmission.to)!, progressOf(transmission, position));
+						return <circle class="message" cx={x} cy={y} r={nodeRadius / 3 + 0.5} />;
 					})}
 					{nodes.map(drawNode)}
 				</g>
@@ -145,60 +112,79 @@ export function Ring(props: RingProps) {
 	);
 }
 
-/** All nodes are one Tab stop, and all links another. Arrow keys move within them; Enter and Space click. */
-function onKey(event: KeyboardEvent & { readonly currentTarget: SVGElement }): void {
-	const kind = ["[data-node]", "[data-link]"].find((one) => (event.target as Element).matches(one));
-	const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
-	if (kind === undefined || (step === undefined && event.key !== "Enter" && event.key !== " ")) return;
+/** Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre is at (width / 2, 0). */
+function layOut(nodes: readonly ShownNode[], width: number) {
+	const count = Math.max(1, nodes.length);
+	const isNarrow = width < NARROW_WIDTH;
+	const isCrowded = count > MAX_NODES_WITH_NAMES;
+	const hasSpokes = count > MAX_NODES_WITH_HORIZONTAL_NAMES && !isCrowded;
+	const maxNameLength = isNarrow ? 11 : 16;
+	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
+	// An estimate: the gap next to the node, plus a typical width for each letter.
+	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
+	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
+	const radius = Math.max(50, Math.min(width / 2 - nameWidth, PICTURE_HEIGHT / 2 - (hasSpokes ? nameWidth : 50)));
+	const points = nodes.map(({ id }, index) => {
+		const angle = (2 * Math.PI * index) / count - Math.PI / 2;
+		// The unit vector from the centre to the node. A single node sits in the centre.
+		const [dx, dy] = count === 1 ? [0, 0] : [Math.cos(angle), Math.sin(angle)];
+		return [id, { x: width / 2 + radius * dx, y: radius * dy, dx, dy, angle }] as const;
+	});
+	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : 21, (2.1 * radius) / count));
+	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : PICTURE_HEIGHT;
+	// Changes whenever the layout does, for <Memo>.
+	const stamp = `${width} ${radius} ${count}`;
+	return { points: new Map(points), nodeRadius, height, stamp, maxNameLength, isNarrow, hasSpokes, isCrowded };
+}
+
+/** All nodes together are one Tab stop, and all links another. Arrow keys move within each group; Enter and Space click. */
+function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }): void {
+	const focused = event.target as SVGElement;
+	const selector = ["[data-node]", "[data-link]"].find((candidate) => focused.matches(candidate));
+	const step = ARROW_STEPS[event.key];
+	if (selector === undefined || (step === undefined && event.key !== "Enter" && event.key !== " ")) return;
 	event.preventDefault();
 	event.stopPropagation();
-	const all = [...event.currentTarget.querySelectorAll<SVGElement>(kind)];
-	if (step === undefined) event.target?.dispatchEvent(new MouseEvent("click", { bubbles: true }));
-	else all.at((all.indexOf(event.target as SVGElement) + step) % all.length)?.focus();
+	const group = [...event.currentTarget.querySelectorAll<SVGElement>(selector)];
+	if (step === undefined) focused.dispatchEvent(new MouseEvent("click", { bubbles: true }));
+	else group.at((group.indexOf(focused) + step) % group.length)?.focus();
 }
 
 interface RingNodeProps {
 	readonly node: ShownNode;
-	/** Whether it received the message, as CSS classes. */
-	readonly reception: string;
+	readonly className: string;
+	/** Its part in the broadcast, for screen readers. */
+	readonly status: string;
 	readonly isOriginator: boolean;
 	readonly isTabStop: boolean;
-	/** What a click does. */
-	readonly action: string;
+	readonly action: NodeAction;
 	readonly layout: ReturnType<typeof layOut>;
-	readonly onClick: () => void;
 }
 
-function RingNode({ node: { id, name, absence }, reception, isOriginator, isTabStop, action, layout, onClick }: RingNodeProps) {
-	const { isNarrow, isSpoked, size } = layout;
-	const { x, y, right, down, angle } = layout.points.get(id)!;
-	const shown = shortened(name, layout.characters);
-	const gap = size + (isNarrow ? 7 : 11);
-	const isLeft = right < -0.01;
-	const anchor = !isSpoked && Math.abs(right) < 0.2 ? "middle" : isLeft ? "end" : "start";
-	const label = isSpoked
-		? { transform: `translate(${x + gap * right} ${y + gap * down}) rotate(${(angle * 180) / Math.PI + (isLeft ? 180 : 0)})`, x: 0, y: 4 }
-		: { x: x + gap * right, y: y + 5 + (gap + 4) * (right === 0 && down === 0 ? 1.4 : down) };
-	/** The state of a node is written below its name, so that the ring keeps its size. */
-	const below = anchor === "middle" ? {} : { x: label.x, dy: "1.1em" };
-	const knowledge = isOriginator ? "began" : reception.startsWith("informed") ? "knows" : reception === "missed" ? "has not heard" : "";
-	const words = [shown, absence, knowledge].filter((word) => word !== "").join(", ");
+function RingNode({ node, className, status, isOriginator, isTabStop, action, layout }: RingNodeProps) {
+	const { isNarrow, hasSpokes, nodeRadius } = layout;
+	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
+	const name = shortened(node.name, layout.maxNameLength);
+	// The name goes on the outer side of the node, or below a single node. Spokes on the left are turned round so that they are not upside down.
+	const gap = nodeRadius + (isNarrow ? 7 : 11);
+	const isLeft = dx < -0.01;
+	const isCentred = !hasSpokes && Math.abs(dx) < 0.2;
+	const sideAnchor = isLeft ? "end" : "start";
+	const namePosition = hasSpokes
+		? { transform: `translate(${x + gap * dx} ${y + gap * dy}) rotate(${(angle * 180) / Math.PI + (isLeft ? 180 : 0)})`, x: 0, y: 4 }
+		: { x: x + gap * dx, y: y + 5 + (gap + 4) * (dx === 0 && dy === 0 ? 1.4 : dy) };
+	// At the sides, "asleep" and the like go on a second line, so that the ring need not shrink.
+	const absencePosition = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
+	const label = `${[name, node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
 	return (
-		<g
-			class={`node ${reception}${isOriginator ? " originator" : ""}${absence === "" ? "" : " absent"}`}
-			data-node={id}
-			role="button"
-			tabindex={isTabStop ? 0 : -1}
-			aria-label={`${words}: ${action}`}
-			onClick={onClick}
-		>
-			<title>{`${name}: ${action}`}</title>
-			{isOriginator && <circle class="halo" cx={x} cy={y} r={size + 5} />}
-			<circle class="body" cx={x} cy={y} r={size} />
-			{absence !== "starting" && (
-				<text class="name" text-anchor={anchor} {...label}>
-					{shown}
-					{absence !== "" && <tspan class="absence" {...below}>{` ${absence}`}</tspan>}
+		<g class={className} data-node={node.id} role="button" tabindex={isTabStop ? 0 : -1} aria-label={label} onClick={action.run}>
+			<title>{`${node.name}: ${action.label}`}</title>
+			{isOriginator && <circle class="halo" cx={x} cy={y} r={nodeRadius + 5} />}
+			<circle class="body" cx={x} cy={y} r={nodeRadius} />
+			{node.absence !== "starting" && (
+				<text class="name" text-anchor={isCentred ? "middle" : sideAnchor} {...namePosition}>
+					{name}
+					{node.absence !== "" && <tspan class="absence" {...absencePosition}>{` ${node.absence}`}</tspan>}
 				</text>
 			)}
 		</g>

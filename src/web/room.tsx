@@ -1,35 +1,37 @@
-// How people in the same room join with their phones: the link, and a view for a projector that shows how far all of them have come in history.
+// The parts of the live page that invite an audience to join with their phones (--visitors): a dialog with a QR code, and a panel for the projector.
+// The panel compares the network's largest prime with the record primes of history: "This room has reached 1961".
 import { useEffect, useState } from "preact/hooks";
 import type { Host } from "../http/visitors.ts";
 import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
 import { network } from "./network.ts";
 import { Mersenne } from "./parts.tsx";
-import { reachedBy, Records } from "./records.tsx";
+import { latestRecordReached, Records } from "./records.tsx";
 
-/** The link to the page for visitors; null if that page is off; undefined if the server has not answered yet, or never has visitors. */
-export function useVisitorsLink(): string | null | undefined {
+/**
+ * Fetches the URL of the visitors' page, and stores the visitors' names in the model.
+ * Returns null if that page is switched off, and undefined if the server has not answered yet or does not support visitors.
+ */
+export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();
 	useEffect(() => {
-		const ask = async (): Promise<void> => {
-			const answer = await fetch("visitors");
-			if (!answer.ok) return;
-			const { url: link, visitors } = (await answer.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };
-			for (const { id, name } of visitors) network.visitors.set(id, name);
-			setUrl(link);
+		const load = async (): Promise<void> => {
+			const response = await fetch("visitors");
+			if (!response.ok) return;
+			const body = (await response.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };
+			for (const { id, name } of body.visitors) network.visitorNames.set(id, name);
+			setUrl(body.url);
 		};
-		// Without an answer the page offers nothing.
-		ask().catch(() => {});
+		load().catch(() => {});
 	}, []);
 	return url;
 }
 
-/** url: null if the page for visitors is off. */
 export function PhoneInvitation({ url }: { readonly url: string | null }) {
 	return (
 		<Invitation button="Join from your phone" title="Join from your phone">
 			{url === null ? (
 				<p>
-					Start this program with <code>--visitors 8090</code>, and phones in your network can join.
+					Start this program with <code>--visitors 8090</code>, and phones on your network can join.
 				</p>
 			) : (
 				<>
@@ -43,11 +45,10 @@ export function PhoneInvitation({ url }: { readonly url: string | null }) {
 	);
 }
 
-/** url: the link to the page for visitors. */
 export function Room({ url, isClass }: { readonly url: string; readonly isClass: boolean }) {
-	const { biggest_prime: largest = 0, biggest_prime_sender: finder = 0 } =
-		network.reporting.toSorted((one, other) => other.biggest_prime - one.biggest_prime)[0] ?? {};
-	const reached = reachedBy(largest);
+	const [leader] = network.states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
+	const largest = leader?.biggest_prime ?? 0;
+	const reached = latestRecordReached(largest);
 	return (
 		<section class="room" aria-labelledby="room-title">
 			<QrCode text={url} />
@@ -55,7 +56,7 @@ export function Room({ url, isClass }: { readonly url: string; readonly isClass:
 				<h2 id="room-title">{reached === undefined ? "How far will this room get?" : `This room has reached ${reached.year}`}</h2>
 				{reached !== undefined && (
 					<p class="caption">
-						{`${network.nameOf(finder)} found `}
+						{`${network.nameOf(leader!.biggest_prime_sender)} found `}
 						<Mersenne exponent={largest} />
 						{`. In ${reached.year}: ${reached.story}`}
 					</p>

@@ -1,42 +1,46 @@
-// Which messages are routine, and a shortened log in which one row stands for many of them.
+// Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar routine messages all the time, which would bury the
+// interesting ones, so a run of routine messages is collapsed into one summary row.
 import type { Message } from "../http/reading.ts";
 import type { NodeRecord } from "./node-record.ts";
 
-/** Types of messages that healthy nodes send all the time. */
-const ROUTINE = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
-/** The latest ones are shown individually. */
-const ROUTINE_ROWS = 6;
+const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
+/** This many of the latest routine messages still get a row of their own. */
+const MAX_ROUTINE_ROWS = 6;
 
-/** Stands for routine messages that are not shown individually. */
 export interface Summary {
 	readonly kind: "summary";
-	/** By type. */
+	/** The number of messages of each type. */
 	readonly counts: Map<string, number>;
-	/** Unix seconds of the latest one. */
+	/** The time of the latest message, in Unix seconds. */
 	readonly timestamp: number;
 }
 
-/** A PRIME for 2^2 - 1, which every node knows from the start, introduces its originator or is a rumour. It does not announce a new prime. */
+/** A node that has found no prime yet is introduced to others by a PRIME for 2^2 - 1 with ttl 0. The last hop of a test broadcast looks the same. */
 export function isIntroduction({ type, data, ttl }: Message): boolean {
 	return type === "PRIME" && data === 2 && ttl === 0;
 }
 
 export function isRoutine(message: Message): boolean {
-	return ROUTINE.has(message.type) || isIntroduction(message);
+	return ROUTINE_TYPES.has(message.type) || isIntroduction(message);
 }
 
-/** At most `count` rows, newest first: notable messages individually, routine ones mostly as a summary. */
-export function summarise({ lines, notable }: Pick<NodeRecord, "lines" | "notable">, count: number): (Message | Summary)[] {
+/** Returns the rows of the shortened log, newest first. */
+export function summarise({ messages, notable }: NodeRecord, maxRows: number): (Message | Summary)[] {
 	const rows: (Message | Summary)[] = [];
 	let routineRows = 0;
-	for (const [index, line] of lines.entries()) {
-		const [last, next] = [rows.at(-1), lines[index + 1]];
-		if (last?.kind === "summary" && isRoutine(line)) last.counts.set(line.type, (last.counts.get(line.type) ?? 0) + 1);
-		else if (rows.length >= count) break;
-		// A summary of a single message would not be shorter.
-		else if (!isRoutine(line) || routineRows++ < ROUTINE_ROWS || next === undefined || !isRoutine(next)) rows.push(line);
-		else rows.push({ kind: "summary", counts: new Map([[line.type, 1]]), timestamp: line.timestamp });
+	for (const [index, message] of messages.entries()) {
+		const lastRow = rows.at(-1);
+		if (lastRow?.kind === "summary" && isRoutine(message)) {
+			lastRow.counts.set(message.type, (lastRow.counts.get(message.type) ?? 0) + 1);
+			continue;
+		}
+		if (rows.length >= maxRows) break;
+		if (isRoutine(message)) routineRows++;
+		// A summary pays off only for two or more messages.
+		const next = messages[index + 1];
+		const startsSummary = routineRows > MAX_ROUTINE_ROWS && isRoutine(message) && next !== undefined && isRoutine(next);
+		rows.push(startsSummary ? { kind: "summary", counts: new Map([[message.type, 1]]), timestamp: message.timestamp } : message);
 	}
-	const recent = new Set(lines);
-	return [...rows, ...notable.filter((line) => !recent.has(line))].slice(0, count);
+	const olderNotable = notable.filter((message) => !messages.includes(message));
+	return [...rows, ...olderNotable].slice(0, maxRows);
 }

@@ -1,348 +1,208 @@
-// The second view, about the search: how much is left and when it will be done, the latest prime, the progress of the range, and the speed of each node.
-import type { ComponentChild } from "preact";
-import { useRef, useState } from "preact/hooks";
+// The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
+// The "frontier" of a search is its lowest exponent that has no result yet.
+import { useRef } from "preact/hooks";
 import { longTest, type ShownSearch, stageWords } from "../http/reading.ts";
 import { parseLike } from "../http/schema.ts";
-import { roundStep, timeAxis } from "./charts.ts";
 import { network } from "./network.ts";
+import type { NodeRecord } from "./node-record.ts";
 import { idleReason } from "./nodes.tsx";
-import { TableHead, Memo, Mersenne, useDrawingSize } from "./parts.tsx";
+import { Memo, Mersenne, TableHead, useRedraw } from "./parts.tsx";
 import { Strip } from "./strip.tsx";
-import { dayAndTime, duration, grouped, listed, nodeColour, plural, short, thisSecond } from "./words.ts";
+import { PrimesChart, SpeedChart } from "./time-charts.tsx";
+import { dayAndTime, duration, formatCompact, grouped, listed, nodeColour, nowSeconds, plural, sum } from "./words.ts";
 
-/** A prime is reported as new for this long. */
-const NEW_SECONDS = 600;
-/** The charts change too slowly to be redrawn more often. */
-const CHARTS_EVERY_SECONDS = 10;
-/** The names under which the browser stores the latest visit, and the one that "Since you last looked" refers to. */
-const [LATEST_VISIT, SUMMARISED_VISIT] = ["gimps-node looked", "gimps-node since"];
+/** The caption names the latest prime for this long after it was found. */
+const RECENT_PRIME_SECONDS = 600;
+const CHART_INTERVAL_SECONDS = 10;
+/** The time of a squaring grows approximately with this power of the exponent. */
+const SQUARING_TIME_POWER = 1.1;
+/** Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers to. */
+const LATEST_VISIT_KEY = "gimps-node looked";
+const SUMMARISED_VISIT_KEY = "gimps-node since";
 /** A shorter absence is not worth a summary. */
-const AWAY_SECONDS = 120;
+const MIN_ABSENCE_SECONDS = 120;
 
 export function Search() {
-	/** The node with the most records, among those that share a search. */
-	const [reporter] = network.reporting
-		.filter(({ search }) => search.isShared)
-		.toSorted((one, other) => other.search.records - one.search.records);
+	// Progress is shown as the best-informed node of the shared search reports it.
+	const [reporter] = network.states.filter(({ search }) => search.isShared).toSorted((a, b) => b.search.records - a.search.records);
 	const search = reporter?.search;
-	const done = search === undefined ? null : Object.values(search.settled).reduce((sum, count) => sum + count, 0);
-	const left = search === undefined ? null : whatIsLeft(search);
+	const remaining = search === undefined ? null : describeRemaining(search);
 	const hasSearchers = network.nodes.some(({ state }) => state?.search.workers !== 0);
-	const stamp = `${Math.floor(thisSecond() / CHARTS_EVERY_SECONDS)} ${network.nodes.map(({ name }) => name).join()}`;
+	const chartStamp = `${Math.floor(nowSeconds() / CHART_INTERVAL_SECONDS)} ${network.nodes.map(({ name }) => name).join()}`;
 	return (
 		<section class="search" aria-labelledby="search-title">
-			<h1 id="search-title">{left ?? nextResult()}</h1>
+			<h1 id="search-title">{remaining ?? describeRate()}</h1>
 			<p class="caption">
-				{left !== null && `${nextResult()}. `}
-				{latestPrime()}
+				{remaining !== null && `${describeRate()}. `}
+				{describeLatestPrime()}
 			</p>
-			<SinceLastVisit done={done} />
-			<Workers />
+			<SinceLastVisit resolvedCount={search === undefined ? null : sum(Object.values(search.settled))} />
+			<WorkTable />
 			{search !== undefined && <Progress {...search} />}
-			{search?.listed != null && <p class="soft">{`From lists of GIMPS: ${search.listed}.`}</p>}
+			{search?.listed != null && <p class="soft">{`From GIMPS lists: ${search.listed}.`}</p>}
 			{search?.strip != null && <Strip reporter={reporter!} strip={search.strip} />}
 			<div class="charts">
-				<Memo stamp={`${stamp} ${network.finds.length}`} draw={() => <PrimesChart />} />
-				{/* The speed of visitors' devices is unknown. */}
-				{hasSearchers && <Memo stamp={`${stamp} ${network.pace.length}`} draw={() => <SpeedChart />} />}
+				<Memo stamp={`${chartStamp} ${network.finds.length}`} draw={() => <PrimesChart />} />
+				{hasSearchers && <Memo stamp={`${chartStamp} ${network.speeds.length}`} draw={() => <SpeedChart />} />}
 			</div>
 		</section>
 	);
 }
 
 /**
- * What happened since the last visit, if that was a while ago. The summary stays until the user closes it, even if the page is reloaded.
- * done: how many exponents are done by now; null if no node has reported that yet.
+ * Summarises what has happened since the user last saw this view, if that was a while ago. The summary stays until the user closes it, even after a reload.
+ * `resolvedCount` is the number of exponents that have a result; null if no node has reported it yet.
  */
-function SinceLastVisit({ done }: { readonly done: number | null }) {
-	/** The state at that visit. at: Unix seconds. */
+function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | null }) {
+	/** The time of the summarised visit in Unix seconds, and the resolvedCount at that time. */
 	const visit = useRef<{ readonly at: number; readonly settled: number } | null>(null);
-	const [, redraw] = useState({});
+	const redraw = useRedraw();
 	try {
-		const read = (name: string) => parseLike({ at: 0, settled: 0 }, JSON.parse(localStorage.getItem(name) ?? "null"));
-		const [latest, summarised] = [read(LATEST_VISIT), read(SUMMARISED_VISIT)];
-		// A hidden page is not drawn, so this is the time at which the user last saw it.
-		if (done !== null) localStorage.setItem(LATEST_VISIT, JSON.stringify({ at: thisSecond(), settled: done }));
+		const read = (key: string) => parseLike({ at: 0, settled: 0 }, JSON.parse(localStorage.getItem(key) ?? "null"));
+		const latest = read(LATEST_VISIT_KEY);
+		const summarised = read(SUMMARISED_VISIT_KEY);
+		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user last saw it.
+		if (resolvedCount !== null) localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
 		if (summarised.at > 0) visit.current = summarised;
-		else if (latest.at > 0 && thisSecond() - latest.at > AWAY_SECONDS) {
+		else if (latest.at > 0 && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
 			visit.current = latest;
-			localStorage.setItem(SUMMARISED_VISIT, JSON.stringify(latest));
+			localStorage.setItem(SUMMARISED_VISIT_KEY, JSON.stringify(latest));
 		}
 	} catch {
-		// The browser stores nothing for this page.
+		// Without localStorage there is no summary.
 	}
 	if (visit.current === null) return null;
 	const { at, settled } = visit.current;
 	const close = (): void => {
 		visit.current = null;
-		localStorage.removeItem(SUMMARISED_VISIT);
-		redraw({});
+		localStorage.removeItem(SUMMARISED_VISIT_KEY);
+		redraw();
 	};
 	const finds = network.finds.filter(({ found }) => found > at);
-	const restarted = network.nodes.flatMap(({ name, state }) =>
-		state !== null && state.started > at ? `${name} at ${dayAndTime(state.started)}` : [],
+	const restarts = network.nodes.flatMap(({ name, state }) =>
+		state && state.started > at ? `${name} at ${dayAndTime(state.started)}` : [],
 	);
 	return (
 		<p class="since">
-			<b>{`Since you last looked, ${dayAndTime(at)}:`}</b> {plural(Math.max(0, (done ?? 0) - settled), "exponent")} done,{" "}
-			{finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, the latest `}
-			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.
-			{restarted.length > 0 && ` Started again: ${listed(restarted, 4)}.`} <button onClick={close}>Close</button>
+			<b>{`Since you last looked (${dayAndTime(at)}):`}</b> {plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
+			{finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, most recently `}
+			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.{restarts.length > 0 && ` Restarted: ${listed(restarts, 4)}.`}{" "}
+			<button onClick={close}>Close</button>
 		</p>
 	);
 }
 
-/** The time of a squaring grows with this power of the exponent, approximately. */
-const SQUARING_GROWTH = 1.1;
-
-/** How much of a range is left, and when it will be done at the present speed; null for a search without an end. */
-function whatIsLeft({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
-	if (to === null || strip === null || frontier === null) return null;
-	const left = strip.open.reduce((sum, count) => sum + count, 0);
-	if (left === 0) return null;
-	// A test of p takes about p squarings. They are slower than those at the frontier, where the speed was measured, so each counts as more than one.
-	const squarings = strip.open.reduce((sum, count, index) => {
-		const exponent = Math.max(frontier, (strip.bounds[index]! + strip.bounds[index + 1]!) / 2);
-		return sum + count * exponent * (exponent / frontier) ** SQUARING_GROWTH;
-	}, 0);
-	const when = speed > 0 ? `, done in about ${duration(Math.max(1, squarings / speed))}` : "";
-	return `${plural(left, "exponent")} left${when}`;
+/** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, or is done. */
+function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
+	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
+	// The strip divides the range into columns. A test of p takes about p squarings, which are weighted, since the speed was measured at the frontier.
+	const squarings = strip.open.map((count, column) => {
+		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
+		return count * exponent * (exponent / frontier) ** SQUARING_TIME_POWER;
+	});
+	const estimate = speed > 0 ? `, done in about ${duration(Math.max(1, sum(squarings) / speed))}` : "";
+	return `${plural(sum(strip.open), "exponent")} left${estimate}`;
 }
 
-/** Derived from the speed of all nodes if results are frequent, otherwise from the test that ends first. */
-function nextResult(): string {
-	const states = network.reporting.filter(({ awake }) => awake);
-	if (states.length === 0) return "No node answers";
-	const sum = states.reduce((total, { search }) => total + (search.tests_per_second ?? 0), 0);
-	// A node's figure for the whole network is an average of five minutes, and 0 at first. It is needed only for nodes that this page cannot ask.
-	const others = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
-	const speed = Math.max(sum, ...others);
-	if (speed >= 1.5) return `${grouped(speed)} results a second`;
-	const soonest = Math.min(...states.flatMap((state) => longTest(state)?.to_go ?? []));
-	if (Number.isFinite(soonest) && soonest > 10) return `Next result in ${duration(soonest)}`;
-	if (speed > 0) return `A result every ${duration(Math.max(1, 1 / speed))}`;
-	if (Number.isFinite(soonest)) return "Next result in a few seconds";
-	if (states.every(({ search }) => search.workers === 0)) return "No node searches here";
+/** Says how often results arrive or, if they are rare, when the next one is due. */
+function describeRate(): string {
+	const states = network.states.filter(({ awake }) => awake);
+	if (states.length === 0) return "No node is responding";
+	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
+	// A node's estimate for the whole network is a five-minute average that starts at 0. It is used only if some nodes do not report to this page.
+	const estimates = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
+	const perSecond = Math.max(watchedRate, ...estimates);
+	if (perSecond >= 1.5) return `${grouped(perSecond)} results per second`;
+	const secondsToNext = Math.min(...states.flatMap((state) => longTest(state)?.to_go ?? []));
+	if (Number.isFinite(secondsToNext) && secondsToNext > 10) return `Next result in ${duration(secondsToNext)}`;
+	if (perSecond > 0) return `A result every ${duration(Math.max(1, 1 / perSecond))}`;
+	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";
+	if (states.every(({ search }) => search.workers === 0)) return "None of these nodes is searching";
 	const isDone = states.every(({ search }) => search.above === null && search.frontier === null);
 	return isDone ? "The range is done" : "The first results are on their way";
 }
 
-function latestPrime() {
-	const latest = network.finds.at(-1);
-	if (latest === undefined) {
-		const largest = Math.max(2, ...network.nodes.map(({ state }) => state?.biggest_prime ?? 0));
-		if (largest === 2) return "Nothing found yet.";
-		return (
-			<>
-				Nothing found since the start. The largest known is <Mersenne exponent={largest} />.
-			</>
-		);
-	}
-	const age = thisSecond() - latest.found;
-	if (age > NEW_SECONDS) return `Nothing found since ${dayAndTime(latest.found)}.`;
-	return (
-		<>
-			{network.nameOf(latest.finder)} found <Mersenne exponent={latest.exponent} />, {duration(Math.max(1, age))} ago.
-		</>
-	);
+function largestPrime(): number {
+	return Math.max(2, ...network.nodes.map(({ state }) => state?.biggest_prime ?? 0));
 }
 
-/** The progress of the whole network. It does not decrease when a node ends. */
+function describeLatestPrime() {
+	const latest = network.finds.at(-1);
+	if (latest === undefined && largestPrime() === 2) return "Nothing found yet.";
+	if (latest === undefined)
+		return ["Nothing found since the start. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
+	const age = Math.max(1, nowSeconds() - latest.found);
+	if (age > RECENT_PRIME_SECONDS) return `Nothing found since ${dayAndTime(latest.found)}.`;
+	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${duration(age)} ago.`];
+}
+
+/** The key figures of the whole search. */
 function Progress({ frontier, strip, settled }: ShownSearch) {
 	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
+	/** The highest column of the strip that has any result; -1 if none has. */
 	const lastColumn = Math.max(-1, ...results.map((counts) => counts.findLastIndex((count) => count > 0)));
 	const facts = {
 		"Lowest open": frontier === null ? "none" : grouped(frontier),
-		"Searched, with gaps, to":
-			strip === null || lastColumn < 0 ? "\u2013" : grouped(Math.max((frontier ?? 1) - 1, strip.bounds[lastColumn + 1]! - 1)),
-		"Largest prime": grouped(Math.max(...network.nodes.map(({ state }) => state?.biggest_prime ?? 0))),
+		"Searched, with gaps, to": lastColumn < 0 ? "\u2013" : grouped(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
+		"Largest prime": grouped(largestPrime()),
 		"Tested once": grouped(settled.tested),
 		"Tested twice": grouped(settled.double_checked),
-		Disputed: settled.disputed === 0 ? "none" : `${grouped(settled.disputed)}, tested again`,
+		Disputed: settled.disputed === 0 ? "none" : `${grouped(settled.disputed)}, being retested`,
 	};
 	return (
 		<dl class="progress wrap">
 			{Object.entries(facts).map(([name, text]) => (
-				<div key={name} class={name === "Disputed" && settled.disputed > 0 ? "wrong" : ""}>
+				<div key={name}>
 					<dt class="small">{name}</dt>
-					<dd>{text}</dd>
+					<dd class={name === "Disputed" && settled.disputed > 0 ? "bad" : ""}>{text}</dd>
 				</div>
 			))}
 		</dl>
 	);
 }
 
-const CHART = { height: 170, left: 46, right: 30, floor: 146 } as const;
-const NUMBER_WIDTH = 58;
-
-interface TimeChartProps {
-	readonly caption: ComponentChild;
-	/** Describes the chart to screen readers. */
-	readonly label: string;
-	/** Unix seconds of the left end. */
-	readonly begin: number | undefined;
-	/** x: converts a time to a horizontal position. */
-	readonly draw: (x: (at: number) => number) => ComponentChild;
-}
-
-/** A chart of events over time, from left to right. */
-function TimeChart({ caption, label, begin, draw }: TimeChartProps) {
-	const { box, width, frame } = useDrawingSize();
-	const axis = timeAxis(begin ?? thisSecond(), thisSecond(), width - CHART.left - CHART.right);
-	const x = (at: number): number => CHART.left + ((width - CHART.left - CHART.right) * (at - axis.from)) / (axis.to - axis.from);
-	return (
-		<figure>
-			<figcaption>{caption}</figcaption>
-			<div ref={box}>
-				<svg {...frame(CHART.height)} role="img" aria-label={`${label} since ${dayAndTime(axis.from)}`}>
-					{width > 0 && (
-						<>
-							<g class="ticks">
-								{axis.ticks.map(({ at, text }) => (
-									<g key={at}>
-										<path d={`M${x(at)} 0V${CHART.floor}`} />
-										<text x={x(at)} y={CHART.floor + 16} text-anchor="middle">
-											{text}
-										</text>
-									</g>
-								))}
-							</g>
-							{draw(x)}
-						</>
-					)}
-				</svg>
-			</div>
-		</figure>
-	);
-}
-
-/** The primes found, by time and finder. */
-function PrimesChart() {
-	const { finds, nodes } = network;
-	const finders = [...new Set(finds.map(({ finder }) => finder))].toSorted((one, other) => one - other);
-	const y = (finder: number): number => 12 + ((CHART.floor - 18) * (finders.indexOf(finder) + 0.5)) / Math.max(1, finders.length);
-	const draw = (x: (at: number) => number) => (
-		<>
-			{finds.map(({ exponent, found, finder }) => {
-				const node = nodes.find(({ id }) => id === finder);
-				return (
-					<circle key={exponent} cx={x(found)} cy={y(finder)} r="5" fill={nodeColour(node?.index ?? -1)}>
-						<title>{`2^${grouped(exponent)} \u2212 1, ${node?.name ?? finder}, ${dayAndTime(found)}`}</title>
-					</circle>
-				);
-			})}
-			{finds.map(({ exponent, found, finder }) => {
-				const before = finds.findLast((one) => one.finder === finder && one.found < found);
-				const space = x(found) - (before === undefined ? 0 : x(before.found));
-				// A label is left out if it would cover another prime of the same node.
-				return (
-					space > NUMBER_WIDTH && (
-						<text key={exponent} class="exponent" x={x(found) - 9} y={y(finder) + 4} text-anchor="end">
-							{grouped(exponent)}
-						</text>
-					)
-				);
-			})}
-		</>
-	);
-	return <TimeChart caption="Primes found" label={plural(finds.length, "find")} begin={finds[0]?.found} draw={draw} />;
-}
-
-/** The speed of each node, including the hours before this page was opened. */
-function SpeedChart() {
-	const { pace, nodes } = network;
-	const sums = pace.map(({ squarings }) => squarings.reduce<number>((sum, value) => sum + (value ?? 0), 0));
-	const most = Math.max(1, ...sums);
-	const step = roundStep(most / 3);
-	const top = Math.ceil(most / step) * step;
-	const y = (value: number): number => CHART.floor - ((CHART.floor - 10) * value) / top;
-	const draw = (x: (at: number) => number) => {
-		/** The path of a line, with gaps where values are missing. */
-		const line = (values: readonly (number | null | undefined)[]): string =>
-			values
-				.map((value, index) => {
-					if (value == null) return "";
-					const isFirst = values[index - 1] == null;
-					return `${isFirst ? "M" : "L"}${x(pace[index]!.at).toFixed(1)} ${y(value).toFixed(1)}`;
-				})
-				.join("");
-		return (
-			<>
-				<g class="ticks">
-					{Array.from({ length: Math.round(top / step) + 1 }, (_, index) => (
-						<text key={index} x={CHART.left - 8} y={y(index * step) + 4} text-anchor="end">
-							{short(index * step)}
-						</text>
-					))}
-				</g>
-				{nodes.length > 1 && <path class="line all" d={line(sums)} />}
-				{nodes.map(({ index }) => (
-					<path key={index} class="line" d={line(pace.map(({ squarings }) => squarings[index]))} style={{ stroke: nodeColour(index) }} />
-				))}
-			</>
-		);
-	};
-	const caption = (
-		<>
-			Speed <span class="soft">{`in squarings a second; all together ${short(sums.at(-1) ?? 0)}`}</span>
-		</>
-	);
-	return <TimeChart label="Squarings a second of each node" begin={pace[0]?.at} {...{ caption, draw }} />;
-}
-
-/** A table of what each node does, and how fast. */
-function Workers() {
-	const listeners = network.nodes.filter(({ state }) => state?.search.workers === 0);
-	const searchers = network.nodes.filter((node) => !listeners.includes(node));
-	const idle = searchers.filter((node) => network.conditionOf(node) !== "awake");
-	const names = idle.map((node) => `${node.name} (${network.conditionOf(node)})`);
-	const [listener] = listeners;
+/** What each node is working on, and how fast. Relays, the nodes without workers, are only counted. */
+function WorkTable() {
+	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
+	const searchers = network.nodes.filter((node) => !relays.includes(node));
+	const idle = searchers
+		.filter((node) => network.conditionOf(node) !== "awake")
+		.map((node) => `${node.name} (${network.conditionOf(node)})`);
 	return (
 		<>
 			<p class="idle">
-				{names.length > 0 && `Idle: ${listed(names, 9)}. `}
-				{listeners.length === 1 && `${listener!.name} does not search: it only forwards messages.`}
-				{listeners.length > 1 &&
-					`${listeners.length} ${searchers.length > 0 ? "others" : "nodes"} do not search: they only forward messages.`}
-				{names.length + listeners.length === 0 && "All nodes take part."}
+				{idle.length > 0 && `Idle: ${listed(idle, 9)}. `}
+				{relays.length === 1 && `${relays[0]!.name} does not search: it only forwards messages.`}
+				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search: they only forward messages.`}
+				{idle.length + relays.length === 0 && "All nodes are taking part."}
 			</p>
 			<div class="table" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
 				<table>
-					<TableHead names={["Node", "Does", "Done", "To go", "Results a second"]} />
-					<tbody>
-						{searchers.map((node) => {
-							const { state, name, index } = node;
-							const condition = network.conditionOf(node);
-							const test = condition === "awake" && state !== null ? longTest(state) : undefined;
-							return (
-								<tr key={index}>
-									<th scope="row" style={{ color: nodeColour(index) }}>
-										{name}
-									</th>
-									<td>
-										{test !== undefined && (
-											<>
-												{stageWords(test)} <Mersenne exponent={test.exponent} />
-											</>
-										)}
-										{test === undefined && (state === null || condition !== "awake" ? condition : idleReason(state))}
-									</td>
-									<td>
-										{test !== undefined && (
-											<>
-												<progress max={100} value={100 * test.done} aria-label={`Test of exponent ${test.exponent}`} />{" "}
-												{Math.floor(100 * test.done)} %
-											</>
-										)}
-									</td>
-									<td>{test !== undefined && duration(test.to_go)}</td>
-									<td>{condition === "awake" ? short(state?.search.tests_per_second ?? 0) : ""}</td>
-								</tr>
-							);
-						})}
-					</tbody>
+					<TableHead names={["Node", "Activity", "Done", "To go", "Results per second"]} />
+					<tbody>{searchers.map(workRow)}</tbody>
 				</table>
 			</div>
 		</>
+	);
+}
+
+function workRow(node: NodeRecord) {
+	const condition = network.conditionOf(node);
+	const state = condition === "awake" ? node.state! : undefined;
+	const test = state && longTest(state);
+	const status = state ? idleReason(state) : condition;
+	return (
+		<tr key={node.index}>
+			<th scope="row" style={{ color: nodeColour(node.index) }}>
+				{node.name}
+			</th>
+			<td>{test ? [`${stageWords(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
+			<td>
+				{test && <progress value={test.done} aria-label={`Test of exponent ${test.exponent}`} />}
+				{test && ` ${Math.floor(100 * test.done)} %`}
+			</td>
+			<td>{test && duration(test.to_go)}</td>
+			<td>{state && formatCompact(state.search.tests_per_second ?? 0)}</td>
+		</tr>
 	);
 }

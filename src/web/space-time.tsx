@@ -1,97 +1,95 @@
-// A space-time diagram (Lamport, 1978) of a broadcast: time runs to the right, each node is a horizontal line that is coloured once the node has the
-// message, and each copy is a line between two of them.
+// The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right. Each node is a row, which is coloured
+// from the moment when the node has the message, and each copy of the message is a line from the sender's row to the receiver's.
 import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
-import { HEIGHT, Memo, NARROW, useDrawingSize } from "./parts.tsx";
+import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "./parts.tsx";
 import { shortened, span } from "./words.ts";
 
-const TOP = 26;
+const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
-/** Lines that are at least this far apart are labelled. */
-const LABELLED_DISTANCE = 11;
-/** The CSS class of a copy's line, by what became of the copy. */
-const LOOKS = { "first copy": "delivered", duplicate: "duplicate", lost: "lost", "in transit": "duplicate" } as const;
+const MAX_ROW_HEIGHT = 38;
+/** Lower rows get a smaller font. */
+const MIN_NORMAL_ROW_HEIGHT = 20;
+/** Lower rows get no labels. */
+const MIN_LABELLED_ROW_HEIGHT = 11;
+/** The CSS class of a copy's line, by the copy's outcome. */
+const LINE_CLASSES = { "first copy": "delivered", duplicate: "duplicate", lost: "lost", "in transit": "duplicate" } as const;
 
 export function SpaceTimeDiagram(props: BroadcastProps) {
 	const { broadcast, position, nodes, fallback } = props;
-	const { box, width, frame } = useDrawingSize();
-	const isNarrow = width < NARROW;
-	const names = new Map(nodes.map(({ id, name }) => [id, name]));
-	const informed = [...(broadcast?.firstCopies.keys() ?? [])];
-	const others = nodes.filter(({ id, absence, wasPresent }) => absence === "" && wasPresent && !informed.includes(id)).map(({ id }) => id);
-	const all = [...informed, ...others];
-	const rows = new Map(all.map((node, row) => [node, row]));
+	const { box, width, svgSize } = useDrawingSize();
+	const isNarrow = width < NARROW_WIDTH;
+	const names = new Map(nodes.map(({ id, name }) => [id, shortened(name, isNarrow ? 12 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
-	const distance = Math.min(38, (HEIGHT - TOP - 8) / Math.max(1, all.length));
-	const isLabelled = distance >= LABELLED_DISTANCE;
-	const nameCharacters = isNarrow ? 12 : 16;
-	const longest = Math.max(4, ...[...names.values()].map((name) => Math.min(nameCharacters, name.length)));
-	const left = isLabelled ? 14 + (distance < 20 ? 8 : 10.8) * longest : 8;
+	// The rows: first the nodes that received the message, in that order, then the others that could have.
+	const present = nodes.filter(({ absence, wasPresent }) => absence === "" && wasPresent).map(({ id }) => id);
+	const ids = [...new Set([...(broadcast?.firstCopies.keys() ?? []), ...present])];
+	const rows = new Map(ids.map((id, row) => [id, row]));
+	const rowHeight = Math.min(MAX_ROW_HEIGHT, (PICTURE_HEIGHT - TITLE_HEIGHT - 8) / Math.max(1, ids.length));
+	const isCompact = rowHeight < MIN_NORMAL_ROW_HEIGHT;
+	const isLabelled = rowHeight >= MIN_LABELLED_ROW_HEIGHT;
+	// The margins hold the names on the left and the times on the right.
+	const letterWidth = isCompact ? 8 : 10.8;
+	const left = isLabelled ? 14 + letterWidth * Math.max(4, ...[...names.values()].map((name) => name.length)) : 8;
 	const right = width - (isNarrow ? 60 : 66);
 	const x = (at: number): number => left + (right - left) * at;
-	const y = (node: number): number => TOP + distance * ((rows.get(node) ?? all.length) + 0.5);
-	/** The lines of all copies so far, by their look. */
-	const copies = { duplicate: "", lost: "", delivered: "", fallback: "" };
+	const y = (id: number): number => TITLE_HEIGHT + rowHeight * (rows.get(id)! + 0.5);
+
+	/** The copies that have been sent so far, as one SVG path for each CSS class. Later paths are drawn on top. */
+	const paths = { duplicate: "", lost: "", delivered: "", fallback: "" };
 	for (const transmission of broadcast?.transmissions ?? []) {
 		const { from, to, start, end, outcome } = transmission;
 		if (start >= position || !rows.has(from) || !rows.has(to)) continue;
 		const progress = progressOf(transmission, position);
-		// What a copy turns out to be is shown when it arrives.
-		const isUnderWay = progress < 1 && end > position;
-		const look = isUnderWay ? "delivered" : transmission === fallback ? "fallback" : LOOKS[outcome];
-		const [x1, y1] = [x(start), y(from)];
-		const [x2, y2] = [x1 + (x(end) - x1) * progress, y1 + (y(to) - y1) * progress];
-		copies[look] += `M${x1.toFixed(1)} ${y1.toFixed(1)}L${x2.toFixed(1)} ${y2.toFixed(1)}`;
+		const tip = interpolate({ x: x(start), y: y(from) }, { x: x(end), y: y(to) }, progress);
+		const finalClass = transmission === fallback ? "fallback" : LINE_CLASSES[outcome];
+		// All copies look alike until they arrive.
+		const className = progress < 1 && end > position ? "delivered" : finalClass;
+		paths[className] += `M${x(start).toFixed(1)} ${y(from).toFixed(1)}L${tip.x.toFixed(1)} ${tip.y.toFixed(1)}`;
 	}
-	const drawRow = (node: number) => {
-		const firstCopy = broadcast?.firstCopies.get(node);
-		const receivedAt = firstCopy === undefined ? Number.POSITIVE_INFINITY : firstCopy === null ? 0 : firstCopy.end;
+	const drawRow = (id: number) => {
+		// null for the originator, undefined for a node that did not receive the message.
+		const firstCopy = broadcast?.firstCopies.get(id);
+		const receivedAt = firstCopy === null ? 0 : (firstCopy?.end ?? Infinity);
 		const hasReceived = receivedAt <= position;
-		const hasMissedIt = missed.has(node);
-		const time = hasMissedIt ? "never" : firstCopy == null ? "begins" : span(Math.max(0.001, firstCopy.arrivedMs / 1_000));
+		const arrival = firstCopy == null ? "start" : span(Math.max(1, firstCopy.arrivedMs) / 1_000);
 		return (
-			<g key={node} data-received={hasReceived ? node : undefined}>
+			<g key={id} data-received={hasReceived ? id : undefined}>
 				{hasReceived && (
 					<path
-						class={firstCopy != null && firstCopy === fallback ? "fallback" : "delivered"}
-						stroke-width={Math.max(0.8, Math.min(7, distance / 3))}
+						class={fallback !== null && firstCopy === fallback ? "fallback" : "delivered"}
+						stroke-width={Math.max(0.8, Math.min(7, rowHeight / 3))}
 						stroke-linecap="round"
-						d={`M${x(receivedAt)} ${y(node)}H${Math.max(x(receivedAt) + 0.1, x(position))}`}
+						d={`M${x(receivedAt)} ${y(id)}H${Math.max(x(receivedAt) + 0.1, x(position))}`}
 					/>
 				)}
-				{isLabelled && (hasReceived || hasMissedIt) && (
+				{isLabelled && (hasReceived || missed.has(id)) && (
 					<>
-						<text class="name" x={left - 10} y={y(node) + 4.5} text-anchor="end">
-							{shortened(names.get(node) ?? String(node), nameCharacters)}
+						<text class="name" x={left - 10} y={y(id) + 4.5} text-anchor="end">
+							{names.get(id) ?? id}
 						</text>
-						<text class={hasMissedIt ? "missed" : "soft"} x={right + 10} y={y(node) + 4.5}>
-							{time}
+						<text class={hasReceived ? "soft" : "missed"} x={right + 10} y={y(id) + 4.5}>
+							{hasReceived ? arrival : "never"}
 						</text>
 					</>
 				)}
 			</g>
 		);
 	};
+	const drawRowLines = () => <path class="row-lines" d={ids.map((id) => `M${left} ${y(id).toFixed(1)}H${right}`).join("")} />;
+	const boldWidth = Math.max(0.7, Math.min(2.2, rowHeight / 8));
 	return (
-		<div ref={box} class={`picture space-time${distance < 20 ? " compact" : ""}`} aria-hidden="true">
-			<svg {...frame(Math.max(isNarrow ? 120 : HEIGHT, TOP + distance * all.length + 8))}>
+		<div ref={box} class={classes("picture space-time", isCompact && "compact")} aria-hidden="true">
+			<svg {...svgSize(Math.max(isNarrow ? 120 : PICTURE_HEIGHT, TITLE_HEIGHT + rowHeight * ids.length + 8))}>
 				{width > 0 && (
 					<>
 						<text class="soft" x={isNarrow ? left : Math.max(0, Math.min(left, width - TITLE_WIDTH))} y={12}>
-							{isNarrow ? "When each node received it" : "When each node received it. Each line is a message, grey: a duplicate."}
+							When each node received it{isNarrow ? "" : ". Lines are messages; grey ones are duplicates."}
 						</text>
-						<Memo
-							stamp={`${width} ${all.length} ${isLabelled}`}
-							draw={() => <path class="ground" d={all.map((node) => `M${left} ${y(node).toFixed(1)}H${right}`).join("")} />}
-						/>
-						{(["duplicate", "lost", "delivered", "fallback"] as const).map((look) => (
-							<path
-								key={look}
-								class={look}
-								stroke-width={look === "duplicate" || look === "lost" ? 1 : Math.max(0.7, Math.min(2.2, distance / 8))}
-								d={copies[look]}
-							/>
+						<Memo stamp={`${width} ${ids.length} ${left}`} draw={drawRowLines} />
+						{Object.entries(paths).map(([name, d]) => (
+							<path key={name} class={name} stroke-width={name === "duplicate" || name === "lost" ? 1 : boldWidth} d={d} />
 						))}
-						{all.map(drawRow)}
+						{ids.map(drawRow)}
 					</>
 				)}
 			</svg>

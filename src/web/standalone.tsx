@@ -1,8 +1,8 @@
-// The page without a server: the gossip view of a network that is simulated in this browser, and the exercise. The address holds the network, its cut
-// links and the node that starts the rumour, so that everybody who opens the same address sees the same, except for a function that the visitor wrote.
+// The entry point of the page that works without a server (gossip.html). It shows either the gossip view, for a network that is simulated in this browser,
+// or the exercise. The URL's fragment holds the settings of the network, its cut links and the node that starts the rumour (a test broadcast), so everybody
+// who opens the same URL sees the same. Only a function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
-import { useState } from "preact/hooks";
-import { copy } from "./clipboard.ts";
+import { useClipboard } from "./clipboard.ts";
 import { currentDrafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
 import { FUNCTIONS } from "./exercise/functions.ts";
@@ -11,157 +11,146 @@ import { Gossip } from "./gossip.tsx";
 import { network } from "./network.ts";
 import { throttled } from "./parts.tsx";
 import { type ClusterSettings, SimulatedCluster } from "./simulated-cluster.ts";
-import { grouped } from "./words.ts";
+import { grouped, plural } from "./words.ts";
 import "./style/frame.css";
 import "./style/gossip.css";
 
-/** The numbers that visitors can set. words: the text of a choice. */
-const CHOICES = {
-	nodes: {
-		label: "Play with",
-		values: [3, 5, 8, 12, 20, 30, 50, 100, 200, 500, 1_000],
-		initial: 12,
-		words: (count: number) => `${grouped(count)} nodes`,
-	},
-	links: { label: "", values: [2, 3, 4, 5, 6, 8], initial: 3, words: (count: number) => `${count} links each` },
+/** The drop-down menus, by the name of their setting. `format` gives the text of an option. */
+const MENUS = {
+	nodes: { label: "Play with", values: [3, 5, 8, 12, 20, 30, 50, 100, 200, 500, 1_000], format: (count: number) => plural(count, "node") },
+	links: { label: "", values: [2, 3, 4, 5, 6, 8], format: (count: number) => `${count} links each` },
 	hops: {
 		label: "A message may travel",
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
-		initial: 16,
-		words: (count: number) => (count === 1 ? "1 hop" : `${count} hops`),
+		format: (count: number) => plural(count, "hop"),
 	},
-	delay: { label: "A message takes", values: [10, 40, 200, 1_000], initial: 40, words: (ms: number) => `up to ${grouped(ms)} ms` },
+	delay: { label: "A message takes", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${grouped(ms)} ms` },
 } as const;
-type Choice = keyof typeof CHOICES;
-/** A message with ttl 2 reaches the neighbours of its originator, and may be forwarded twice. */
+type Setting = keyof typeof MENUS;
+const SETTINGS = Object.keys(MENUS) as Setting[];
+const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
+/** A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice. */
 const HOPS_OF_TTL_2 = 3;
 
 /** null while the exercise is shown. */
 let cluster: SimulatedCluster | null = null;
 
-/** Starts the network that the address describes. Invalid settings are replaced by their defaults. */
-function startFromAddress(): void {
-	const given = new URLSearchParams(location.hash.slice(1));
-	const number = (name: string, least: number, most: number, initial: number): number => {
-		const value = Number(given.get(name) ?? initial);
-		return Number.isInteger(value) && value >= least && value <= most ? value : initial;
+/** Starts the network that the URL describes. Invalid settings are replaced by their defaults. */
+function startFromUrl(): void {
+	const parameters = new URLSearchParams(location.hash.slice(1));
+	const readInteger = (name: string, min: number, max: number): number | null => {
+		const value = Number(parameters.get(name));
+		return Number.isInteger(value) && value >= min && value <= max ? value : null;
 	};
-	const numbers = Object.entries(CHOICES).map(([name, { values, initial }]) => [name, number(name, values[0], values.at(-1)!, initial)]);
-	const chosen = Object.fromEntries(numbers) as Record<Choice, number>;
-	const lastId = FIRST_ID + chosen.nodes - 1;
+	const numbers = { ...DEFAULTS };
+	for (const name of SETTINGS) numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
+	const lastId = FIRST_ID + numbers.nodes - 1;
 	const isLink = (link: string): boolean => {
-		const [one = 0, other = 0, ...more] = link.split("-").map(Number);
-		return more.length === 0 && one >= FIRST_ID && one < other && other <= lastId;
+		const [a = 0, b = 0, ...rest] = link.split("-").map(Number);
+		return rest.length === 0 && FIRST_ID <= a && a < b && b <= lastId;
 	};
-	const cut = (given.get("cut") ?? "").split(",").filter(isLink);
-	start(
-		{ ...chosen, cut, isOwnFunction: given.get("function") === "own" && hasOwnFunction() },
-		number("starter", FIRST_ID, lastId, FIRST_ID),
-	);
+	const cut = (parameters.get("cut") ?? "").split(",").filter(isLink);
+	const usesVisitorsFunction = parameters.get("function") === "own" && hasEditedFunction();
+	start({ ...numbers, cut, usesVisitorsFunction }, readInteger("starter", FIRST_ID, lastId) ?? FIRST_ID);
 }
 
 function start(settings: ClusterSettings, starter = FIRST_ID): void {
 	cluster?.close();
-	cluster = new SimulatedCluster(network, settings);
+	cluster = new SimulatedCluster(settings);
 	network.starter = starter;
-	location.replace(addressOf(cluster));
+	location.replace(fragmentOf(settings));
 }
 
-function addressOf({ settings: { cut, isOwnFunction, ...numbers } }: SimulatedCluster): string {
-	const fields = Object.entries({ ...numbers, starter: network.starter }).map(([name, value]) => `${name}=${value}`);
-	return `#${[...fields, ...(cut.length === 0 ? [] : [`cut=${cut.join()}`]), ...(isOwnFunction ? ["function=own"] : [])].join("&")}`;
+function fragmentOf(settings: ClusterSettings): string {
+	const fields = [...SETTINGS.map((name) => `${name}=${settings[name]}`), `starter=${network.starter}`];
+	if (settings.cut.length > 0) fields.push(`cut=${settings.cut.join()}`);
+	if (settings.usesVisitorsFunction) fields.push("function=own");
+	return `#${fields.join("&")}`;
 }
 
-/** Whether the visitor has changed the function of the exercise. */
-function hasOwnFunction(): boolean {
-	const { language, ...codes } = currentDrafts();
-	return codes[language] !== FUNCTIONS[language].start;
+function hasEditedFunction(): boolean {
+	const drafts = currentDrafts();
+	return drafts[drafts.language] !== FUNCTIONS[drafts.language].start;
 }
 
-function App({ cluster: { settings, trouble } }: { readonly cluster: SimulatedCluster }) {
-	const [isCopied, setCopied] = useState(false);
-	const restart = (changed: Partial<ClusterSettings>): void => start({ ...settings, cut: [], ...changed });
+function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) {
+	const { isCopied, copy } = useClipboard();
+	const restart = (changes: Partial<ClusterSettings>): void => start({ ...settings, cut: [], ...changes });
+	const menu = (name: Setting) => {
+		const { label, values, format } = MENUS[name];
+		// The URL may hold a number that is not on the menu.
+		const options = [...new Set([...values, settings[name]])].toSorted((a, b) => a - b);
+		return (
+			<label class="wrap">
+				{label}
+				<select aria-label={name} value={settings[name]} onChange={({ currentTarget }) => restart({ [name]: Number(currentTarget.value) })}>
+					{options.map((value) => (
+						<option value={value}>{format(value)}</option>
+					))}
+				</select>
+			</label>
+		);
+	};
+	const toggleFunction = (): void => restart({ usesVisitorsFunction: !settings.usesVisitorsFunction });
 	return (
 		<main>
+			{/* The key resets the view's state for each new network. */}
 			<Gossip key={network.nodes[0]?.url}>
-				{(Object.keys(CHOICES) as Choice[]).map((name) => {
-					const { label, values, words } = CHOICES[name];
-					return (
-						<label key={name} class="wrap">
-							{label}
-							<select
-								aria-label={name}
-								value={settings[name]}
-								onChange={({ currentTarget }) => restart({ [name]: Number(currentTarget.value) })}
-							>
-								{/* An address may hold a number that is not on the list. */}
-								{[...new Set([...values, settings[name]])]
-									.toSorted((one, other) => one - other)
-									.map((value) => (
-										<option key={value} value={value}>
-											{words(value)}
-										</option>
-									))}
-							</select>
-						</label>
-					);
-				})}
-				{hasOwnFunction() && (
+				{SETTINGS.map(menu)}
+				{hasEditedFunction() && (
 					<label class="wrap">
-						<input
-							type="checkbox"
-							checked={settings.isOwnFunction}
-							onChange={({ currentTarget }) => restart({ isOwnFunction: currentTarget.checked })}
-						/>
+						<input type="checkbox" checked={settings.usesVisitorsFunction} onChange={toggleFunction} />
 						Every node runs your function
 					</label>
 				)}
 				<button onClick={() => restart({})}>Start over</button>
-				{/* The address of a file on this disk is of no use to others. */}
+				{/* The URL of a local file is of no use to others. */}
 				{location.protocol !== "file:" && (
-					<button onClick={() => void copy(location.href).then(setCopied)}>
-						{isCopied ? "Copied: whoever opens it sees your cuts" : "Copy a link to this"}
-					</button>
+					<button onClick={() => copy(location.href)}>{isCopied ? "Copied, with your cuts" : "Copy a link to this"}</button>
 				)}
-				{trouble !== "" && (
-					<p class="fault" role="alert">
-						{`Your function: ${trouble}. `}
-						<a href="#exercise">Change it</a>
+				{error !== "" && (
+					<p class="bad" role="alert">
+						{`Your function: ${error}. `}
+						<a href="#exercise">Edit it</a>
 					</p>
 				)}
 			</Gossip>
 			<nav class="questions" aria-label="What to try next">
 				<ol>
 					<li>
-						<b>Stop the rumour.</b> How many links do you have to cut until one node misses it?
+						<b>Stop the rumour.</b> How many links must you cut before a node misses it?
 					</li>
 					<li>
 						<button onClick={() => restart({ hops: HOPS_OF_TTL_2 })}>How far does a message with TTL 2 get?</button> Each node that passes a
 						message on lowers its <dfn>TTL</dfn> by one; at 0 it goes no further.
 					</li>
 					<li>
-						<a href="#exercise">Write the function that runs every node</a>, and try to stop a rumour in your own network.
+						<a href="#exercise">Write the function that every node runs</a>, and try to stop a rumour in your own network.
 					</li>
-					<li>Write a whole node, in any language: the course in docs/course of gimps-node takes you there step by step.</li>
+					<li>Write a whole node, in any language: the course in gimps-node's docs/course takes you there step by step.</li>
 				</ol>
 			</nav>
 		</main>
 	);
 }
 
-const draw = throttled(() => render(cluster === null ? <Exercise /> : <App cluster={cluster} />, document.getElementById("app")!));
+const draw = throttled(() => {
+	const page = cluster === null ? <Exercise /> : <App settings={cluster.settings} error={cluster.error} />;
+	render(page, document.getElementById("app")!);
+});
 network.onChange = draw;
-network.order = (path) => {
-	const answer = cluster!.order(path);
-	location.replace(addressOf(cluster!));
-	return answer;
+// The view's commands go to the simulation, and the URL follows what they change.
+network.post = (path) => {
+	const response = cluster!.post(path);
+	location.replace(fragmentOf(cluster!.settings));
+	return response;
 };
-function open(): void {
+function followUrl(): void {
 	if (location.hash === "#exercise") {
 		cluster?.close();
 		cluster = null;
 		draw();
-	} else if (cluster === null || location.hash !== addressOf(cluster)) startFromAddress();
+	} else if (cluster === null || location.hash !== fragmentOf(cluster.settings)) startFromUrl();
 }
-addEventListener("hashchange", open);
-open();
+addEventListener("hashchange", followUrl);
+followUrl();

@@ -1,104 +1,101 @@
-// The search range as a strip: which exponents are done and how, the lowest open one (the frontier), and which node works where. A node reserves exponents
-// by a lease.
+// The "strip" of the view "Search": a stacked column chart of the search range. Each column covers an interval of exponents, and shows what fraction of them
+// is open, factored, tested and so on. Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The lane below it shows
+// which node works where, according to the leases by which nodes reserve exponents.
 import type { StripState } from "../http/contract.ts";
 import type { ShownSearch, ShownState } from "../http/reading.ts";
-import { STATES, pathsOf, positionOf } from "./charts.ts";
+import { STATE_LABELS, stripPaths, stripPosition } from "./charts.ts";
 import { network } from "./network.ts";
 import type { NodeRecord } from "./node-record.ts";
 import { useDrawingSize } from "./parts.tsx";
-import { grouped, nodeColour, plural, short } from "./words.ts";
+import { formatCompact, grouped, nodeColour, plural, sum } from "./words.ts";
 
-const TOP = 12;
-const HEIGHT = 40;
-const LANE_TOP = TOP + HEIGHT + 3;
+// In SVG units, from top to bottom.
+const COLUMN_TOP = 12;
+const COLUMN_HEIGHT = 40;
+const LANE_TOP = COLUMN_TOP + COLUMN_HEIGHT + 3;
 const LANE_HEIGHT = 8;
-const AXIS = 16;
+const AXIS_TOP = LANE_TOP + LANE_HEIGHT;
+const AXIS_HEIGHT = 16;
 const LABEL_WIDTH = 72;
 
-/** reporter: the node whose knowledge it shows. */
+/** `strip` comes from the state of `reporter`. */
 export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: StripState }) {
 	const { search, name } = reporter;
-	const { box, width, frame } = useDrawingSize();
+	const { box, width, svgSize } = useDrawingSize();
 	const { bounds } = strip;
-	const columns = bounds.length - 1;
-	const wide = width / columns;
-	const frontier = search.frontier === null ? null : positionOf(strip, search.frontier, width);
-	const labels = Math.max(1, Math.min(columns, Math.floor(width / LABEL_WIDTH)));
-	/** For each lease the node that holds it, if this page shows that node. */
+	const range = `${grouped(bounds[0]!)} to ${grouped(bounds.at(-1)! - 1)}`;
+	const columnCount = bounds.length - 1;
+	const columnWidth = width / columnCount;
+	const labelSteps = Math.max(1, Math.min(columnCount, Math.floor(width / LABEL_WIDTH)));
+	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
+	/** For each lease, the node that holds it; undefined if that node does not report to this page. A lease names the start of its holder's key. */
 	const holders = search.leases.map(({ key }) => network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true));
-	// For each column, strip.holders contains the leases there, as indexes.
-	const atWork = [...new Set(strip.holders.flat())].map((lease) => holders[lease]);
-	const workers = network.nodes.filter((node) => atWork.includes(node));
-	const others = atWork.filter((node) => node === undefined).length;
-	const legend: readonly { readonly look: string; readonly text: string; readonly colour?: string }[] = [
-		...Object.entries(STATES).map(([state, text]) => ({ look: `swatch ${state}`, text })),
-		{ look: "dot prime-mark", text: "prime" },
-		{ look: "swatch frontier", text: "frontier" },
-		...workers.map(({ index, name: worker }) => ({ look: "swatch lane", text: `${worker.slice(0, 24)} works`, colour: nodeColour(index) })),
-		...(others > 0 ? [{ look: "swatch lane other", text: `${plural(others, "other")} at work` }] : []),
-	];
+	// strip.holders lists the leases in each column, as indexes of search.leases.
+	const visibleHolders = [...new Set(strip.holders.flat())].map((lease) => holders[lease]);
+	const workingNodes = network.nodes.filter((node) => visibleHolders.includes(node));
+	const otherCount = visibleHolders.filter((node) => node === undefined).length;
+	const legendItem = (shape: string, colour: string, text: string) => (
+		<li>
+			<span class={`swatch ${shape}`} style={{ background: colour }} />
+			{text}
+		</li>
+	);
 	return (
 		<figure class="strip">
 			<figcaption>
-				Exponents <span class="soft">{`${grouped(bounds[0]!)} to ${grouped(bounds.at(-1)! - 1)}, as ${name} reports it`}</span>
+				Exponents <span class="soft">{`${range}, as reported by ${name}`}</span>
 			</figcaption>
 			<div ref={box}>
-				<svg {...frame(LANE_TOP + LANE_HEIGHT + AXIS)} aria-hidden="true">
-					<g transform={`translate(0 ${TOP})`}>
-						{Object.entries(pathsOf(strip, width, HEIGHT)).map(([state, d]) => (
-							<path key={state} class={state} d={d} />
-						))}
-					</g>
-					{strip.primes.map(
-						(count, index) => count > 0 && <circle key={`prime ${index}`} class="prime-mark" cx={(index + 0.5) * wide} cy="5" r="3" />,
-					)}
-					{strip.holders.map((leases, index) =>
-						leases.map((lease, part) => (
+				<svg {...svgSize(AXIS_TOP + AXIS_HEIGHT)} aria-hidden="true">
+					{Object.entries(stripPaths(strip, width, COLUMN_HEIGHT)).map(([state, d]) => (
+						<path key={state} fill={`var(--${state})`} transform={`translate(0 ${COLUMN_TOP})`} d={d} />
+					))}
+					{strip.primes.map((count, column) => count > 0 && <circle class="prime-mark" cx={(column + 0.5) * columnWidth} cy="5" r="3" />)}
+					{strip.holders.map((leases, column) =>
+						leases.map((lease, row) => (
 							<rect
-								key={`${index} ${lease}`}
-								x={index * wide}
-								y={LANE_TOP + (part * LANE_HEIGHT) / leases.length}
-								width={Math.max(1.5, wide)}
+								x={column * columnWidth}
+								y={LANE_TOP + (row * LANE_HEIGHT) / leases.length}
+								width={Math.max(1.5, columnWidth)}
 								height={LANE_HEIGHT / leases.length}
 								fill={nodeColour(holders[lease]?.index ?? -1)}
 							/>
 						)),
 					)}
-					{frontier !== null && <path class="frontier" d={`M${frontier.toFixed(1)} ${TOP - 2}v${HEIGHT + LANE_HEIGHT + 6}`} />}
-					{Array.from({ length: labels + 1 }, (_, label) => {
-						const index = Math.round((label * columns) / labels);
-						const anchor = label === 0 ? "start" : label === labels ? "end" : "middle";
+					{frontierX !== null && <path class="frontier" d={`M${frontierX.toFixed(1)} ${COLUMN_TOP - 2}V${AXIS_TOP + 1}`} />}
+					{Array.from({ length: labelSteps + 1 }, (_, step) => {
+						const column = Math.round((step * columnCount) / labelSteps);
+						const anchor = step === 0 ? "start" : step === labelSteps ? "end" : "middle";
 						return (
-							<text key={label} x={index * wide} y={LANE_TOP + LANE_HEIGHT + AXIS / 2 + 2} text-anchor={anchor}>
-								{short(bounds[index]!)}
+							<text x={column * columnWidth} y={AXIS_TOP + AXIS_HEIGHT / 2 + 2} text-anchor={anchor}>
+								{formatCompact(bounds[column]!)}
 							</text>
 						);
 					})}
 				</svg>
 			</div>
-			<ul class="legend wrap small" aria-label="Legend of the strip">
-				{legend.map(({ look, text, colour }, index) => (
-					<li key={index}>
-						<span class={look} style={{ background: colour }} />
-						{text}
-					</li>
-				))}
+			<ul class="legend wrap small" aria-label="Legend">
+				{Object.entries(STATE_LABELS).map(([state, label]) => legendItem("", `var(--${state})`, label))}
+				{legendItem("dot", "var(--ink)", "prime")}
+				{legendItem("bar", "var(--ink)", "frontier")}
+				{workingNodes.map((node) => legendItem("lane", nodeColour(node.index), `${node.name.slice(0, 24)} at work`))}
+				{otherCount > 0 && legendItem("lane", nodeColour(-1), `${plural(otherCount, "other")} at work`)}
 			</ul>
-			<p class="for-readers">{inWords(search, strip, holders)}</p>
+			<p class="sr-only">{`Exponents from ${range}: ${describeStrip(search, strip, holders)}`}</p>
 		</figure>
 	);
 }
 
-function inWords(search: ShownSearch, { bounds, ...strip }: StripState, holders: readonly (NodeRecord | undefined)[]): string {
-	const sum = (counts: readonly number[]): string => grouped(counts.reduce((total, count) => total + count, 0));
-	const leases = search.leases.map(({ key, cells, from }, index) => {
-		const who = holders[index]?.name ?? `key ${key}`;
-		return `${who} works on ${plural(cells, "block")} from ${grouped(from)}`;
+/** The content of the strip as text, for screen readers. */
+function describeStrip(search: ShownSearch, strip: StripState, holders: readonly (NodeRecord | undefined)[]): string {
+	const total = (counts: readonly number[]): string => grouped(sum(counts));
+	const leases = search.leases.map(({ key, cells: blocks, from }, index) => {
+		const holder = holders[index]?.name ?? `key ${key}`;
+		return `${holder} is working on ${plural(blocks, "block")} from ${grouped(from)}`;
 	});
 	const frontier = search.frontier === null ? "All are done." : `All below ${grouped(search.frontier)} are done.`;
 	return (
-		`Of the exponents from ${grouped(bounds[0]!)} to ${grouped(bounds.at(-1)! - 1)}: ${sum(strip.factored)} have a known factor, ` +
-		`${sum(strip.tested)} were tested once, ${sum(strip.double_checked)} are double-checked, ${sum(strip.primes)} are prime, ` +
-		`${sum(strip.disputed)} disputed, ${sum(strip.open)} open. ${frontier} ${leases.join("; ")}`
+		`${total(strip.factored)} factored, ${total(strip.tested)} tested once, ${total(strip.double_checked)} double-checked, ` +
+		`${total(strip.primes)} prime, ${total(strip.disputed)} disputed, ${total(strip.open)} open. ${frontier} ${leases.join("; ")}`
 	);
 }

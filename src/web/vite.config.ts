@@ -1,4 +1,4 @@
-// Builds the server's pages into dist/page, with separate scripts and styles, since their content security policy allows no others. With --mode standalone
+// Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy requires. With --mode standalone
 // it builds the page without a server into dist/standalone, as one file that contains its scripts and styles.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -10,8 +10,8 @@ function compress(content: string | Buffer): string {
 	return gzipSync(content, { level: 9 }).toString("base64");
 }
 
-/** Puts styles and scripts into the HTML file. The script is compressed, which makes the file less than half as large. */
-const oneFile: Plugin = {
+/** Inlines the styles and the script. The script is compressed, which more than halves the file. */
+const singleFile: Plugin = {
 	name: "one file",
 	enforce: "post",
 	generateBundle(_, bundle) {
@@ -21,7 +21,7 @@ const oneFile: Plugin = {
 			if (part === page) continue;
 			const [tag, inline] =
 				part.type === "chunk"
-					? [/<script[^>]* src="[^"]*"[^>]*><\/script>/, `<script type="module">${unpacking(part.code)}</script>`]
+					? [/<script[^>]* src="[^"]*"[^>]*><\/script>/, `<script type="module">${selfExtracting(part.code)}</script>`]
 					: [/<link[^>]* rel="stylesheet"[^>]*>/, `<style>${String(part.source)}</style>`];
 			page.source = String(page.source).replace(tag, () => inline);
 			delete bundle[part.fileName];
@@ -29,8 +29,8 @@ const oneFile: Plugin = {
 	},
 };
 
-/** A script that decompresses and runs another one. */
-function unpacking(script: string): string {
+/** Returns a script that contains this one in compressed form, and runs it. */
+function selfExtracting(script: string): string {
 	return `const bytes = Uint8Array.from(atob("${compress(script)}"), (character) => character.charCodeAt(0));
 const text = await new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).text();
 document.head.append(Object.assign(document.createElement("script"), { type: "module", text }));`;
@@ -62,7 +62,7 @@ THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR IMPLI
 FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE AUTHORS OR COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER
 IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`;
 
-/** Writes micropython.js beside the page, which loads it for visitors who choose Python. A page from the disk may not fetch files, but it may load scripts. */
+/** Writes micropython.js, which the page loads if a visitor chooses Python. It is a script because a page opened from disk may not fetch other files. */
 const python: Plugin = {
 	name: "python",
 	enforce: "post",
@@ -87,7 +87,7 @@ const checks = { bundlerTimings: false };
 export default defineConfig(({ mode }) => {
 	const isStandalone = mode === "standalone";
 	return {
-		// Relative addresses: the page may also stand behind a prefix of some reverse proxy.
+		// Relative URLs, so that the page also works under the path prefix of a reverse proxy.
 		base: "./",
 		publicDir: isStandalone ? false : "public",
 		oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
@@ -99,13 +99,10 @@ export default defineConfig(({ mode }) => {
 			cssTarget: "chrome119",
 			assetsInlineLimit: 0,
 			modulePreload: { polyfill: false },
-			rollupOptions: {
-				checks,
-				input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"],
-			},
+			rollupOptions: { checks, input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"] },
 		},
-		// Chromium loads no module worker for a page from the disk.
+		// Chromium does not load module workers for a page opened from disk.
 		worker: { format: isStandalone ? ("iife" as const) : ("es" as const), plugins: () => [browserRuntime], rollupOptions: { checks } },
-		plugins: isStandalone ? [oneFile, python] : [],
+		plugins: isStandalone ? [singleFile, python] : [],
 	};
 });

@@ -1,21 +1,22 @@
-// Formats numbers, times, names and colours for readers.
+// Formats numbers, times and names for display.
 
 /** Created once, since toLocaleString() would create one at each call. */
-const WHOLE = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
+const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
+/** Rounds, and groups the digits: "21,701". */
 export function grouped(value: number): string {
-	return WHOLE.format(value);
+	return INTEGER_FORMAT.format(value);
 }
 
-/** Three significant digits, with k, M, G for large values. */
-export function short(value: number): string {
+/** A short form for charts and tables: "0.25", "1,234", "23.4k", "2M". */
+export function formatCompact(value: number): string {
 	if (value >= 1e9) return `${Number((value / 1e9).toPrecision(3))}G`;
 	if (value >= 1e6) return `${Number((value / 1e6).toPrecision(3))}M`;
 	if (value >= 1e4) return `${Number((value / 1e3).toPrecision(3))}k`;
 	return value >= 100 || Number.isInteger(value) ? grouped(value) : String(Number(value.toPrecision(2)));
 }
 
-/** A remaining time, rounded to the precision of an estimate. */
+/** A rough duration: "under 1 s", "7 min", "2 days". */
 export function duration(seconds: number): string {
 	if (!Number.isFinite(seconds)) return "unknown";
 	if (seconds < 1) return "under 1 s";
@@ -25,7 +26,11 @@ export function duration(seconds: number): string {
 	return `${Math.round(seconds / 86_400)} days`;
 }
 
-/** A measured span: "14 ms", "3.2 s". */
+export function timeSince(unixSeconds: number): string {
+	return duration(nowSeconds() - unixSeconds);
+}
+
+/** A measured duration, with more precision below 10 s: "14 ms", "3.2 s". */
 export function span(seconds: number): string {
 	if (seconds < 0.1) return `${Math.round(seconds * 1_000)} ms`;
 	if (seconds < 1) return `${Math.round(seconds * 100) * 10} ms`;
@@ -33,51 +38,57 @@ export function span(seconds: number): string {
 	return duration(seconds);
 }
 
-const SECONDS = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
-const MINUTES = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
-const DAY = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long" });
+const CLOCK_FORMAT = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
+const MINUTE_FORMAT = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
+const DAY_FORMAT = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long" });
 const DAY_MS = 86_400_000;
 
 /** "13:50:18" */
-export function clock(unixSeconds: number): string {
-	return SECONDS.format(unixSeconds * 1_000);
+export function formatClock(unixSeconds: number): string {
+	return CLOCK_FORMAT.format(unixSeconds * 1_000);
 }
 
 /** "13:50" */
 export function hourAndMinute(unixSeconds: number): string {
-	return MINUTES.format(unixSeconds * 1_000);
+	return MINUTE_FORMAT.format(unixSeconds * 1_000);
 }
 
-/** The present time in whole Unix seconds, so that ages change once a second. */
-export function thisSecond(): number {
+/** The current time in whole Unix seconds, so that ages change once a second. */
+export function nowSeconds(): number {
 	return Math.floor(Date.now() / 1_000);
 }
 
-/** "13:50", "yesterday 22:10", "3 December 22:10"; both in Unix seconds. */
-export function dayAndTime(at: number, now: number = thisSecond()): string {
+/** "13:50", "yesterday 22:10", "3 December 22:10". Both arguments are Unix seconds. */
+export function dayAndTime(at: number, now: number = nowSeconds()): string {
 	const midnight = new Date(now * 1_000).setHours(0, 0, 0, 0);
 	const time = hourAndMinute(at);
 	if (at * 1_000 >= midnight) return time;
-	return at * 1_000 >= midnight - DAY_MS ? `yesterday ${time}` : `${DAY.format(at * 1_000)} ${time}`;
+	return at * 1_000 >= midnight - DAY_MS ? `yesterday ${time}` : `${DAY_FORMAT.format(at * 1_000)} ${time}`;
 }
 
-export function plural(count: number, one: string): string {
-	return `${grouped(count)} ${count === 1 ? one : `${one}s`}`;
+/** "1 node", "12 nodes" */
+export function plural(count: number, noun: string): string {
+	return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Missing values count as 0. */
+export function sum(values: readonly (number | null)[]): number {
+	return values.reduce<number>((total, value) => total + (value ?? 0), 0);
 }
 
 /** "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */
-export function listed(names: readonly string[], most = 3): string {
-	const shown = names.length > most ? [...names.slice(0, most - 1), `${names.length - most + 1} more`] : names;
+export function listed(names: readonly string[], maxNames = 3): string {
+	const shown = names.length > maxNames ? [...names.slice(0, maxNames - 1), `${names.length - maxNames + 1} more`] : names;
 	return shown.length < 2 ? (shown[0] ?? "") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
-export function shortened(name: string, characters: number): string {
-	return name.length > characters ? `${name.slice(0, characters - 1)}\u2026` : name;
+export function shortened(name: string, maxLength: number): string {
+	return name.length > maxLength ? `${name.slice(0, maxLength - 1)}\u2026` : name;
 }
 
-const COLOURS = 12;
+const COLOUR_COUNT = 12;
 
-/** The colour of the node with this index, the same in all views. Nodes without HTTP have the index -1 and are grey. */
+/** The colour of the node with this index, the same in all views. Nodes that do not report to the page have the index -1 and are grey. */
 export function nodeColour(index: number): string {
-	return index < 0 ? "var(--ink-soft)" : `var(--node-${index % COLOURS})`;
+	return index < 0 ? "var(--ink-soft)" : `var(--node-${index % COLOUR_COUNT})`;
 }

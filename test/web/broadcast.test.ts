@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { Find } from "../../src/http/finds.ts";
 import { type Broadcast, broadcastOf, hasMissed, informedNodes } from "../../src/web/broadcast.ts";
-import { countCuts, reachable } from "../../src/web/reachability.ts";
+import { countCuts, reachableNodes } from "../../src/web/reachability.ts";
 
 const copy = (from: number, to: number, ttl: number, sent: number, received: number | null, news = true) => ({
 	from,
@@ -29,7 +29,7 @@ const FIND: Find = {
 	agreed: {},
 	tested: [],
 };
-const NETWORK = { watched: new Set([1, 2, 3, 4]), isCut: () => false, heldUntil: 0 };
+const NETWORK = { watchedIds: new Set([1, 2, 3, 4]), isCut: () => false, pausedUntil: 0 };
 const outcomes = ({ transmissions }: Broadcast) => transmissions.map(({ from, to, outcome }) => `${from}>${to} ${outcome}`);
 
 describe("a broadcast", () => {
@@ -42,7 +42,7 @@ describe("a broadcast", () => {
 			[3, 20],
 			[4, 30],
 		]);
-		expect(broadcast).toMatchObject({ isComplete: true, hopsMax: 3, isRumour: true });
+		expect(broadcast).toMatchObject({ isComplete: true, maxHops: 3, isRumour: true });
 		expect([0, broadcast.transmissions[1]!.end, 1].map((position) => informedNodes(broadcast, position).length)).toEqual([1, 3, 4]);
 	});
 
@@ -53,14 +53,14 @@ describe("a broadcast", () => {
 		expect(outcome(100.5)).toBe("in transit");
 		expect(outcome(110)).toBe("lost");
 		expect(outcome(100.5, { isCut: () => true })).toBe("lost");
-		expect(outcome(1_000, { heldUntil: Number.POSITIVE_INFINITY })).toBe("in transit");
-		expect(outcome(1_000, { heldUntil: 999 })).toBe("in transit");
-		expect(outcome(1_000, { heldUntil: 990 })).toBe("lost");
+		expect(outcome(1_000, { pausedUntil: Number.POSITIVE_INFINITY })).toBe("in transit");
+		expect(outcome(1_000, { pausedUntil: 999 })).toBe("in transit");
+		expect(outcome(1_000, { pausedUntil: 990 })).toBe("lost");
 		// A node that reports nothing is assumed to have received its copy.
-		expect(outcome(200, { watched: new Set([1, 2, 3]) })).toBe("first copy");
+		expect(outcome(200, { watchedIds: new Set([1, 2, 3]) })).toBe("first copy");
 	});
 
-	test("is missed by nodes that were present and run, and not by one that joined later", () => {
+	test("is missed by running nodes that were present, and not by one that joined later", () => {
 		const broadcast = broadcastOf(FIND, NETWORK, 200);
 		const node = { id: 5, name: "", absence: "", hasConfirmed: null, wasPresent: true };
 		const isMissedBy = (changed: Partial<typeof node>, position = 1) =>
@@ -74,21 +74,21 @@ describe("a broadcast", () => {
 
 	test("is replayed without its long pauses", () => {
 		const late = { ...FIND, hops: [...FIND.hops, copy(4, 5, 0, 160, 160.01)] };
-		const { transmissions } = broadcastOf(late, { ...NETWORK, watched: new Set() }, 200);
+		const { transmissions } = broadcastOf(late, { ...NETWORK, watchedIds: new Set() }, 200);
 		expect(transmissions[1]!.end).toBeGreaterThan(0.03);
 		expect(transmissions.at(-1)?.end).toBe(1);
 	});
 });
 
-describe("links", () => {
-	const ring = [1, 2, 3, 4].map((one) => ({ one, other: (one % 4) + 1 }));
+describe("the links of a network", () => {
+	const ring = [1, 2, 3, 4].map((a) => ({ a, b: (a % 4) + 1 }));
 
-	test("lead to all nodes that can be reached over them", () => {
-		expect([...reachable(ring.slice(0, 2), 1)]).toEqual([1, 2, 3]);
-		expect([...reachable([], 1)]).toEqual([1]);
+	test("determine which nodes can be reached", () => {
+		expect([...reachableNodes(ring.slice(0, 2), 1)]).toEqual([1, 2, 3]);
+		expect([...reachableNodes([], 1)]).toEqual([1]);
 	});
 
-	test("of a ring: one cut leaves it connected, and any two partition it", () => {
+	test("form a ring that survives one cut, and is partitioned by any two", () => {
 		expect(countCuts(ring, 1)).toEqual({ all: 4, partitioning: 0 });
 		expect(countCuts(ring, 2)).toEqual({ all: 6, partitioning: 6 });
 	});

@@ -15,7 +15,7 @@ import { launch, noBrowser, openPage } from "./browser.ts";
 /** The browser needs the processors too. At the lowest priority the nodes would find nothing. */
 const FAST = ["--generate-every", "3", "--ping-every", "1", "--stale-after", "4", "--throttle", "10", "--nice", "0"];
 
-describe.skipIf(noBrowser !== null)("the page over a running cluster", () => {
+describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	let browser: Browser;
 	let folder: string;
 	let cluster: DaemonProcess;
@@ -53,7 +53,7 @@ describe.skipIf(noBrowser !== null)("the page over a running cluster", () => {
 			...FAST,
 		]);
 		browser = await launch();
-		await until("the cluster tells its address", () => cluster.stderr.includes("dashboard: ") || cluster.hasEnded);
+		await until("the cluster prints its address", () => cluster.stderr.includes("dashboard: ") || cluster.hasEnded);
 		if (cluster.hasEnded) throw new Error(`the cluster ended: ${cluster.stderr}`);
 		({ page, wrongs } = await openPage(browser, url, { permissions: ["clipboard-read", "clipboard-write"] }));
 	});
@@ -81,9 +81,9 @@ describe.skipIf(noBrowser !== null)("the page over a running cluster", () => {
 		await cluster.logged("prime found", { node: finder, exponent, msg_id: find.msg_id });
 		const hops = new Map<string, { sent?: number; received?: number; news?: boolean }>();
 		for (const node of ports) {
-			const told = (await ask<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
+			const reported = (await ask<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
 			const logged = (await ask<LogEntry[]>(`${node}/message_log`)).filter((entry) => "data" in entry && entry.data === exponent);
-			const messages = told.find((one) => one.exponent === exponent)?.messages ?? [];
+			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
 				if (msg_id !== find.msg_id || msg_originator !== finder || (ttl === 0 && received !== true && peer === finder)) continue;
@@ -100,28 +100,28 @@ describe.skipIf(noBrowser !== null)("the page over a running cluster", () => {
 		const { name } = await state(finder);
 		const heading = page.getByRole("heading", { name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1` });
 		await show("gossip");
-		await page.getByRole("button", { name: /^How .* became known/ }).click();
+		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		await until("it is shown", async () => {
 			if (await heading.isVisible()) return true;
 			await page.getByRole("button", { name: "Older" }).click();
 			return false;
 		});
-		await page.locator(".caption", { hasText: "all 4 have tested it and agree" }).waitFor();
+		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
 	});
 
 	test("shows as many messages of a rumour as the nodes logged, and a rumour does not count as a prime", async () => {
 		await show("gossip");
-		// Opens the page anew: it shows the latest rumour.
+		// After a reload the page shows the latest rumour.
 		await page.reload();
 		// A click on a node that has not reported yet would start nothing.
 		await page.getByText("4 nodes, all well").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
-		const told = async () => (await ask<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
-		const rumour = await until("it is there", told);
+		const latestRumour = async () => (await ask<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
+		const rumour = await until("it is there", latestRumour);
 		await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 		await until("its messages are counted as the nodes have them", async () => {
-			const count = (await told())?.hops.length ?? 0;
-			return (await page.locator(".caption").innerText()).includes(`${count} messages; ${count - 3} of them were duplicates`);
+			const count = (await latestRumour())?.hops.length ?? 0;
+			return (await page.locator(".caption").innerText()).includes(`${count} messages; ${count - 3} of them`);
 		});
 		await cluster.logged("rumour started", { node: ports[2], msg_id: rumour.msg_id });
 		const finds = await ask<Find[]>("nodes/finds");
@@ -191,7 +191,7 @@ describe.skipIf(noBrowser !== null)("the page over a running cluster", () => {
 		expect(wrongs).toEqual([]);
 	});
 
-	test("can be photographed for the README", async () => {
+	test("provides the screenshot for the README", async () => {
 		const pictured = await openPage(browser, `${url}/#gossip`, { viewport: { width: 1_280, height: 760 } });
 		await pictured.page.locator(`[data-node="${ports[0]}"] .body`).click();
 		await pictured.page.getByRole("heading", { name: "Can you stop it?" }).waitFor();

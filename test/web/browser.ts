@@ -5,19 +5,19 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from "p
 
 const EXECUTABLE = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 
-/** For a busy machine: only used up by a test that fails. */
-const PATIENCE_MS = Number(process.env["PATIENCE"] ?? 100_000);
+/** Generous, for busy machines. Only a failing test waits this long. */
+const TIMEOUT_MS = Number(process.env["PATIENCE"] ?? 100_000);
 
 /** Why the tests in a browser are skipped; null if they run. */
 export const noBrowser: string | null = existsSync(EXECUTABLE)
 	? null
-	: `tests of the page in a browser are left out: there is no ${EXECUTABLE} (install Debian's chromium, or name another in CHROMIUM)`;
+	: `tests of the page in a browser are skipped: there is no ${EXECUTABLE} (install Debian's chromium, or name another in CHROMIUM)`;
 if (noBrowser !== null) process.stderr.write(`${noBrowser}\n`);
 
 export function launch(): Promise<Browser> {
 	return chromium.launch({
 		executablePath: EXECUTABLE,
-		timeout: PATIENCE_MS,
+		timeout: TIMEOUT_MS,
 		args: [
 			"--headless",
 			"--no-sandbox",
@@ -39,7 +39,7 @@ export interface OpenedPage {
 
 export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<OpenedPage> {
 	const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce", ...options });
-	context.setDefaultTimeout(PATIENCE_MS);
+	context.setDefaultTimeout(TIMEOUT_MS);
 	const page = await context.newPage();
 	const wrongs: string[] = [];
 	page.on("pageerror", (error) => wrongs.push(error.message));

@@ -1,4 +1,4 @@
-// The exercise, in the file that `gimps-node page` writes and on a cluster's page: a visitor fills in the function, and the rules tick off.
+// The exercise, in the file that `gimps-node page` writes and on a cluster's page: a visitor fills in the function, and the rules are ticked off.
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -56,17 +56,17 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	});
 
 	test("begins with nodes that forget each other, and each rule shows the messages that break it", async () => {
-		await page.getByRole("heading", { name: "They forget each other." }).waitFor();
+		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect([await ticked(), await rules().count()]).toEqual([0, 9]);
-		expect(await page.getByText("Remove the // in line 6.").count()).toBe(1);
-		await page.getByText("But no PONG within 3 s.").click();
+		expect(await page.getByText("// in line 6").count()).toBe(1);
+		await page.getByText("no PONG within").click();
 		expect(await page.getByText("A \u2192 you").filter({ visible: true }).count()).toBe(1);
 	});
 
 	test("the hint in the headline fulfils the first rule", async () => {
 		const code = await editor().inputValue();
 		expect(await write(code.replace("// actions", "actions"))).toBe(1);
-		await page.getByRole("heading", { name: "They stay in touch" }).waitFor();
+		await page.getByRole("heading", { name: "stay in touch" }).waitFor();
 	});
 
 	test("steps lead to a network of 12 and then of 100, by keyboard alone", async () => {
@@ -76,10 +76,10 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 			await page.keyboard.press("Enter");
 			await page.locator("main[aria-busy=true]").waitFor();
 		}
-		await page.getByRole("heading", { name: "Your function runs a network of 12." }).waitFor();
+		await page.getByRole("heading", { name: "network of 12" }).waitFor();
 		await page.getByRole("link", { name: "100 complete nodes" }).focus();
 		await page.keyboard.press("Enter");
-		await page.locator(".caption", { hasText: "All 100 know after" }).waitFor();
+		await page.locator(".caption", { hasText: "all 100 nodes" }).waitFor();
 		await page.evaluate('location.hash = "exercise"');
 	});
 
@@ -90,16 +90,16 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	});
 
 	test.each([
-		["a syntax error", RIGHT.replace("if (state", "if state"), /^Line 6: The function cannot be read yet/],
+		["a syntax error", RIGHT.replace("if (state", "if state"), /^Line 6: .*cannot be loaded/],
 		[
 			"an error that the function throws",
 			RIGHT.replace("state.peers", "state.neighbours"),
-			/^Line 16: Cannot read properties of undefined .*at a PRIME/,
+			/^Line 16: Cannot read properties of undefined .*on a PRIME/,
 		],
 		["a file without a function", "const a = 1;", /there is no function/],
 	])("%s is reported with its line", async (_, code, says) => {
 		expect(await write(code)).toBeLessThan(9);
-		expect(await page.locator("#trouble").innerText()).toMatch(says);
+		expect(await page.locator("#code-error").innerText()).toMatch(says);
 	});
 
 	describe("in Python", () => {
@@ -132,12 +132,12 @@ if __name__ == "__main__":
 
 		test("steps lead to a network of 12", async () => {
 			await page.getByRole("button", { name: "Python" }).click();
-			await page.getByText("Remove the # in line 5.").waitFor();
+			await page.getByText("# in line 5").waitFor();
 			for (let held = 0; held < 9; held = await ticked()) {
 				await page.getByRole("button", { name: "Do this step for me" }).first().click();
 				await page.locator("main[aria-busy=true]").waitFor();
 			}
-			await page.getByRole("heading", { name: "Your function runs a network of 12." }).waitFor();
+			await page.getByRole("heading", { name: "network of 12" }).waitFor();
 		});
 
 		test("the original exercise's node.py runs unchanged", async () => {
@@ -146,11 +146,11 @@ if __name__ == "__main__":
 
 		test("mistakes are reported with their lines, and an endless loop is ended", async () => {
 			await write(ORIGINAL.replace("STATE[", "STATES["));
-			expect(await page.locator("#trouble").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' isn't defined/);
+			expect(await page.locator("#code-error").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' isn't defined/);
 			await write("def respond(:\n");
-			expect(await page.locator("#trouble").innerText()).toMatch(/^Line 1: The function cannot be read yet: SyntaxError/);
+			expect(await page.locator("#code-error").innerText()).toMatch(/^Line 1: .*cannot be loaded: SyntaxError/);
 			expect(await write("def respond(*message):\n\twhile True: pass\n")).toBe(0);
-			expect(await page.locator("#trouble").innerText()).toContain("never ends when it gets a PING");
+			expect(await page.locator("#code-error").innerText()).toContain("never ends when it gets a PING");
 			expect(await write(ORIGINAL)).toBe(9);
 			await page.getByRole("button", { name: "JavaScript" }).click();
 		});
@@ -180,10 +180,10 @@ if __name__ == "__main__":
 
 	test.each([
 		["on a phone", { viewport: { width: 390, height: 844 } }],
-		["in the dark", { colorScheme: "dark" }],
-	] as const)("%s it has no serious fault, and nothing is cut off", async (_, options) => {
+		["in dark mode", { colorScheme: "dark" }],
+	] as const)("%s it has no serious accessibility fault, and nothing is cut off", async (_, options) => {
 		page = await open(options);
-		await page.getByRole("heading", { name: "They forget each other." }).waitFor();
+		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect(await seriousFaults(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
 	});
@@ -205,7 +205,7 @@ if __name__ == "__main__":
 			await editor().waitFor();
 			hasLeft.resolve();
 			await ticked();
-			// The one that tries the function.
+			// Only the worker that tries the function is left.
 			expect(page.workers()).toHaveLength(1);
 		} finally {
 			await server.close();
@@ -221,19 +221,19 @@ if __name__ == "__main__":
 			const asks = 'try { await fetch("/nodes"); } catch { throw new Error("no way out"); }';
 			await page.route("**/micropython.js", (route) => route.abort());
 			await page.getByRole("button", { name: "Python" }).click();
-			await page.getByText("Python needs the file micropython.js").waitFor();
+			await page.getByText("needs the file micropython.js").waitFor();
 			await page.unroute("**/micropython.js");
 			// The next change of the function loads Python again.
 			await editor().press("End");
 			await editor().press("Enter");
-			await page.getByText("They forget each other.").waitFor();
+			await page.getByText("forget each other").waitFor();
 			await page.locator("main[aria-busy=false]:not(.outdated)").waitFor();
 			await page.getByRole("button", { name: "JavaScript" }).click();
 			await page.locator("main[aria-busy=true]").waitFor();
 			expect(await ticked()).toBe(9);
 			expect(contexts.flat()).toEqual([]);
 			await write(`const address = self.location.origin;\n${asks.replace('"/nodes"', "`${address}/nodes`")}\n${RIGHT}`);
-			expect(await page.locator("#trouble").innerText()).toContain("no way out");
+			expect(await page.locator("#code-error").innerText()).toContain("no way out");
 		} finally {
 			await server.close();
 		}

@@ -71,7 +71,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 			return states.every(({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 2_203 && ids.includes(finder));
 		});
 		await anna.page.getByText(/Your device: (\d+ ms|less)/).waitFor();
-		await ben.page.getByText(/All together, you have reached 19\d\d/).waitFor();
+		await ben.page.getByText(/you have reached 19\d\d/).waitFor();
 		const projector = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
 		await projector.page.getByRole("heading", { name: /This room has reached 19\d\d/ }).waitFor();
 		await projector.page
@@ -81,15 +81,15 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		// The rumour is older than their visit, so they did not miss it.
 		await projector.page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
-		await projector.page.getByRole("button", { name: /became known/ }).click();
-		await projector.page.getByText("all 3 have tested it and agree").first().waitFor();
+		await projector.page.getByRole("button", { name: /spread/ }).click();
+		await projector.page.getByText("all 3 have tested").first().waitFor();
 		expect(await seriousFaults(projector.page)).toEqual([]);
 		expect(await seriousFaults(anna.page)).toEqual([]);
 		expect([...anna.wrongs, ...ben.wrongs, ...projector.wrongs]).toEqual([]);
 		await Promise.all([anna, ben, projector].map(({ page }) => page.close()));
 	});
 
-	test("a rumour that one phone starts reaches another, whose user joined by the keyboard", async () => {
+	test("a rumour that one phone starts reaches another, whose user joined by keyboard", async () => {
 		const { page, wrongs } = await openPage(browser, `http://127.0.0.1:${visitors}/`, { ...PHONE, colorScheme: "dark" });
 		expect(await seriousFaults(page)).toEqual([]);
 		const answered = Promise.withResolvers<void>();

@@ -1,15 +1,15 @@
 // The page's model of the network, without a browser: how it reads states, logs and events.
 import { describe, expect, test } from "vitest";
-import { pathsOf, positionOf, timeAxis } from "../../src/web/charts.ts";
+import { stripPaths, stripPosition, timeAxis } from "../../src/web/charts.ts";
 import { Network } from "../../src/web/network.ts";
 import { NodeRecord } from "../../src/web/node-record.ts";
 import { summarise } from "../../src/web/routine-messages.ts";
 import { longTest, readLine, readState, stageWords } from "../../src/http/reading.ts";
-import { dayAndTime, duration, listed, short, span } from "../../src/web/words.ts";
+import { dayAndTime, duration, listed, formatCompact, span } from "../../src/web/words.ts";
 
 const NONSENSE: readonly unknown[] = [null, 5, "x", [], [[]], {}, { peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" }];
 
-describe("a state", () => {
+describe("a node's state", () => {
 	test.each(NONSENSE)("can be invalid: %j", (raw) => {
 		const state = readState(raw);
 		expect(state.name).toBe("0");
@@ -58,19 +58,19 @@ describe("a log", () => {
 	test("contains each entry once, even if the server repeats it", () => {
 		const record = new NodeRecord(0, "url", 5001);
 		const entries = [1, 2, 3].map((id) => ({ msg_type: "PING", msg_id: id, received: true, msg_forwarder: 2, peer: 2 }));
-		expect(record.addLines("a", 3, entries)).toHaveLength(3);
-		expect(record.addLines("a", 3, entries)).toHaveLength(0);
-		expect(record.addLines("a", 4, entries)).toHaveLength(1);
-		expect(record.addLines("b", 3, entries)).toHaveLength(3);
+		expect(record.addEntries("a", 3, entries)).toHaveLength(3);
+		expect(record.addEntries("a", 3, entries)).toHaveLength(0);
+		expect(record.addEntries("a", 4, entries)).toHaveLength(1);
+		expect(record.addEntries("b", 3, entries)).toHaveLength(3);
 	});
 
-	test("keeps protocol violations separately, and is bounded", () => {
+	test("stores protocol violations separately, and is bounded", () => {
 		const record = new NodeRecord(0, "url", 5001);
 		for (let index = 0; index < 5_000; index++)
-			record.addLines("a", index + 1, [index % 2 === 0 ? { error: "x" } : { msg_type: `T${index}` }]);
-		expect(record.lines.length).toBe(400);
-		expect(record.faults.length).toBe(50);
-		expect(record.faultCount).toBe(2_500);
+			record.addEntries("a", index + 1, [index % 2 === 0 ? { error: "x" } : { msg_type: `T${index}` }]);
+		expect(record.messages.length).toBe(400);
+		expect(record.violations.length).toBe(50);
+		expect(record.violationCount).toBe(2_500);
 		expect(record.types.size).toBe(16);
 	});
 });
@@ -106,10 +106,10 @@ describe("the network", () => {
 		expect(made.finds.map(({ exponent }) => exponent)).toEqual([3, 5, 7]);
 		const samples = [1, 2, 3].map((at) => ({ at, squarings: [1, null, "x"] }));
 		for (const some of [samples.slice(0, 2), samples]) made.apply("pace", some);
-		expect(made.pace).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
+		expect(made.speeds).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
 		// The server was restarted with other nodes, so the primes of the former ones are dropped.
 		made.apply("nodes", [{ url: "http://another" }]);
-		expect([made.finds, made.pace]).toEqual([[], []]);
+		expect([made.finds, made.speeds]).toEqual([[], []]);
 	});
 
 	test("learns a link from either end, which end dialled, and a cut link from the cluster", () => {
@@ -120,11 +120,11 @@ describe("the network", () => {
 			made.apply("state", { node: index, state: { id: index + 1, peers: {}, links } });
 		}
 		expect(made.links).toEqual([
-			{ key: "1-2", one: 1, other: 2, dialler: 2, isCut: false },
-			{ key: "1-3", one: 1, other: 3, dialler: null, isCut: true },
+			{ key: "1-2", a: 1, b: 2, dialler: 2, isCut: false },
+			{ key: "1-3", a: 1, b: 3, dialler: null, isCut: true },
 		]);
 		made.apply("state", { node: 0, state: { id: 1, awake: false } });
-		expect(made.links[0]).toMatchObject({ one: 1, other: 2 });
+		expect(made.links[0]).toMatchObject({ a: 1, b: 2 });
 	});
 
 	test("corrects the times of a node whose clock is wrong", () => {
@@ -136,35 +136,35 @@ describe("the network", () => {
 
 	test("remembers when a pause ended", () => {
 		const made = network();
-		expect(made.heldUntil).toBe(0);
+		expect(made.pausedUntil).toBe(0);
 		made.apply("cluster", { is_paused: true });
-		expect(made.heldUntil).toBe(Number.POSITIVE_INFINITY);
+		expect(made.pausedUntil).toBe(Number.POSITIVE_INFINITY);
 		made.apply("cluster", { is_paused: false });
-		expect(made.heldUntil).toBeCloseTo(Date.now() / 1_000, 0);
+		expect(made.pausedUntil).toBeCloseTo(Date.now() / 1_000, 0);
 	});
 
 	test("distinguishes a node that is starting from one that has stopped", () => {
 		const made = network();
 		const [node] = made.nodes;
-		const told = () => made.conditionOf(node!);
+		const condition = () => made.conditionOf(node!);
 		made.apply("cluster", { nodes: [{ id: 1, pid: 17, starts_at: null }] });
-		expect(told()).toBe("unknown");
+		expect(condition()).toBe("unknown");
 		made.apply("reach", { node: 0, reachable: false, reason: "refused" });
-		expect(told()).toBe("starting");
+		expect(condition()).toBe("starting");
 		made.apply("state", { node: 0, state: { id: 1 } });
 		made.apply("reach", { node: 0, reachable: true });
-		expect(told()).toBe("awake");
+		expect(condition()).toBe("awake");
 		made.apply("reach", { node: 0, reachable: false, reason: "it ended the stream" });
-		expect(told()).toBe("stopped");
+		expect(condition()).toBe("stopped");
 		made.apply("cluster", { nodes: [{ id: 1, pid: 18, starts_at: null }] });
-		expect(told()).toBe("starting");
+		expect(condition()).toBe("starting");
 		made.apply("cluster", { nodes: [{ id: 1, pid: null, starts_at: null, ended_at: 5 }] });
 		made.apply("reach", { node: 0, reachable: false, reason: "refused" });
-		expect(told()).toBe("stopped");
+		expect(condition()).toBe("stopped");
 	});
 });
 
-describe("a test", () => {
+describe("a primality test", () => {
 	const made = (fields: object) => readState({ search: { testing: [{ exponent: 9, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
 
 	test("is shown if it is long, including the search for factors", () => {
@@ -178,20 +178,20 @@ describe("a test", () => {
 	});
 });
 
-describe("words", () => {
-	test("round times to the precision of an estimate", () => {
+describe("formatting", () => {
+	test("rounds times to the precision of an estimate", () => {
 		expect([0.4, 60, 400, 7_200, 200_000].map(duration)).toEqual(["under 1 s", "60 s", "7 min", "2 h", "2 days"]);
 		expect([0.0004, 0.0141, 0.2341, 3.24, 61].map(span)).toEqual(["0 ms", "14 ms", "230 ms", "3.2 s", "61 s"]);
 	});
 
-	test("name the day unless it is today", () => {
+	test("names the day unless it is today", () => {
 		const now = new Date(2026, 11, 20, 13, 50).getTime() / 1_000;
 		expect([0, 16, 40].map((hours) => dayAndTime(now - 3_600 * hours, now))).toEqual(["13:50", "yesterday 21:50", "18 December 21:50"]);
 	});
 
-	test("shorten long lists and large numbers", () => {
+	test("shortens long lists and large numbers", () => {
 		expect([[], ["A"], ["A", "B"], ["A", "B", "C", "D"]].map((names) => listed(names))).toEqual(["", "A", "A and B", "A, B and 2 more"]);
-		expect([0, 12, 1_234, 23_400, 2e6].map(short)).toEqual(["0", "12", "1,234", "23.4k", "2M"]);
+		expect([0, 12, 1_234, 23_400, 2e6].map(formatCompact)).toEqual(["0", "12", "1,234", "23.4k", "2M"]);
 	});
 
 	test.each([60, 3_600, 86_400, 40 * 86_400, 900 * 86_400])("an axis over %i s has labels that differ", (seconds) => {
@@ -202,7 +202,7 @@ describe("words", () => {
 	});
 });
 
-describe("the strip over the exponents", () => {
+describe("the strip chart of the search range", () => {
 	const column = { open: 0, factored: 0, tested: 0, double_checked: 0, disputed: 0, primes: 0 };
 	const strip = (bounds: readonly unknown[], counts: Readonly<Record<string, unknown>>) =>
 		readState({ search: { strip: { ...column, bounds, ...counts } } }).search.strip;
@@ -214,24 +214,24 @@ describe("the strip over the exponents", () => {
 	test("is left out if its bounds do not ascend", () => {
 		expect(strip([1, 1], {})).toBeNull();
 		expect(strip([1], {})).toBeNull();
-		expect(pathsOf(strip([1, 5], { open: [-3], holders: [[{}]] })!, 30, 40).open).toBe("");
+		expect(stripPaths(strip([1, 5], { open: [-3], holders: [[{}]] })!, 30, 40).open).toBe("");
 	});
 
 	test("divides each column by its results, and always shows disputes", () => {
 		const drawn = strip([0, 10, 20, 30], { open: [1, 0, 0], tested: [3, 1_000, 0], disputed: [0, 1, 0] });
-		const paths = pathsOf(drawn!, 30, 40);
+		const paths = stripPaths(drawn!, 30, 40);
 		expect(paths.tested).toBe("M0.00 10.00h10.00v30.00h-10.00zM10.00 0.04h10.00v39.96h-10.00zM20.00 0.04h10.00v39.96h-10.00z");
 		expect(paths.open).toBe("M0.00 0.00h10.00v10.00h-10.00z");
 		expect(paths.disputed).toContain("M10.00 0.00h10.00v3.00");
-		expect([positionOf(drawn!, 15, 30), positionOf(drawn!, 30, 30), positionOf(drawn!, -1, 30)]).toEqual([15, null, null]);
+		expect([stripPosition(drawn!, 15, 30), stripPosition(drawn!, 30, 30), stripPosition(drawn!, -1, 30)]).toEqual([15, null, null]);
 	});
 });
 
 test("a summary of the log combines routine messages, and keeps every PRIME", () => {
 	const record = new NodeRecord(0, "url", 5001);
-	record.addLines("a", 1, [{ msg_type: "PRIME", msg_id: 1 }]);
+	record.addEntries("a", 1, [{ msg_type: "PRIME", msg_id: 1 }]);
 	for (let index = 2; index <= 1_000; index++)
-		record.addLines("a", index, [{ msg_type: index % 2 === 0 ? "HAVE" : "PING", msg_id: index }]);
+		record.addEntries("a", index, [{ msg_type: index % 2 === 0 ? "HAVE" : "PING", msg_id: index }]);
 	const lines = summarise(record, 13);
 	expect(lines.map((line) => (line.kind === "summary" ? [...line.counts] : [line.type, line.msg_id]))).toEqual([
 		["HAVE", 1_000],

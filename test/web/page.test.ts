@@ -96,15 +96,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const cut = (link: string) => page.locator(`[data-link="${link}"] .hit-area`).dispatchEvent("click");
 		const caption = () => page.locator(".caption").innerText();
 
-		test("starts by itself when all nodes are linked, and the page challenges the user to stop it", async () => {
+		test("starts automatically when all nodes are connected, and the page challenges the user to stop it", async () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-			expect(await caption()).toMatch(/^All 4 know after \d+ ms\. .*9 messages; 6 .*duplicates/);
+			expect(await caption()).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
 			expect(network.twins.map(({ pressed }) => pressed)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
-			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, began: start a rumour here");
-			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe("Robinson, knows: start a rumour here");
-			await page.locator(".say [role=status]", { hasText: "Can you stop it?: All 4 know after" }).waitFor({ state: "attached" });
+			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, sent it: start a rumour here");
+			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe("Robinson, received it: start a rumour here");
+			await page.locator(".summary-bar [role=status]", { hasText: /stop it.*all 4 nodes/ }).waitFor({ state: "attached" });
 		});
 
 		test("is shown correctly in a tab that is opened later, even if it receives the rumour before the links", async () => {
@@ -129,19 +129,19 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await expect.poll(() => network.twins[1]?.pressed).toEqual(["rumour null"]);
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			await cut("5001-5003");
-			await page.getByRole("heading", { name: "All 4 still know" }).waitFor();
+			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await cut("5002-5003");
-			await page.getByRole("heading", { name: "All 4 still know" }).waitFor();
+			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await expect.poll(() => network.twins[1]?.pressed.length).toBe(3);
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
-			expect(await caption()).toContain("3 cuts. Nobody can do it with fewer: of 20 ways to cut 3 links, 4 work.");
-			expect(await page.locator("[data-node='5003']").getAttribute("aria-label")).toContain("Riesel, has not heard:");
+			expect(await caption()).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
+			expect(await page.locator("[data-node='5003']").getAttribute("aria-label")).toContain("Riesel, missed it:");
 			await page.locator(".space-time .missed").waitFor({ state: "attached" });
 			for (const link of ["5001-5003", "5002-5003", "5003-5004"]) {
 				await cut(link);
 				await page
-					.getByRole("heading", { name: "All 4 know" })
+					.getByRole("heading", { name: "It reached all 4" })
 					.or(page.getByRole("heading", { name: "Can you stop it?" }))
 					.waitFor();
 			}
@@ -153,15 +153,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		test("can be replayed, also step by step, and links can be cut by keyboard", async () => {
 			// Waits for the last rumour, because each new one is replayed from its start.
 			await press(5003);
-			await page.locator("[data-node='5003'][aria-label*='began']").waitFor();
+			await page.locator("[data-node='5003'][aria-label*='sent it']").waitFor();
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-			for (const heading of ["4 of 4 know", "3 of 4 know"]) {
+			for (const heading of ["4 of 4", "3 of 4"]) {
 				await page.getByRole("button", { name: "Back to the previous node" }).click();
 				await page.getByRole("heading", { name: heading }).waitFor();
 			}
 			await page.getByRole("button", { name: "On to the next node" }).click();
-			await page.getByRole("heading", { name: "4 of 4 know" }).waitFor();
-			await page.getByRole("button", { name: "Play it again" }).click();
+			await page.getByRole("heading", { name: "4 of 4" }).waitFor();
+			await page.getByRole("button", { name: "Replay" }).click();
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			network.lab.told.length = 0;
 			await page.locator("[data-link]").first().focus();
@@ -180,11 +180,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			const later = page.locator("[data-node='5999']");
 			joined(Date.now() / 1_000 + 3_600);
 			await later.waitFor();
-			expect(await later.getAttribute("aria-label")).toBe("5999: it takes no orders from this page");
+			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
 			network.twins[0]?.set({ links, acquaintances: [] });
 			await later.waitFor({ state: "detached" });
 			joined(1);
-			await page.locator("[data-node='5999'][aria-label*='has not heard']").waitFor();
+			await page.locator("[data-node='5999'][aria-label*='missed it']").waitFor();
 			network.twins[0]?.set({ links, acquaintances: [] });
 		});
 	});
@@ -207,11 +207,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	test("shows how a prime spread, and how many nodes have tested it", async () => {
 		await show("gossip");
 		network.find(607, 5003, Date.now() / 1_000 - 10);
-		await page.getByRole("button", { name: /^How .* 607, minus 1 became known/ }).click();
+		await page.getByRole("button", { name: /^How .* 607, minus 1 spread/ }).click();
 		await page.getByRole("heading", { name: "Riesel found two to the power of 607, minus 1" }).waitFor();
 		const caption = page.locator(".caption");
 		expect(await caption.innerText()).not.toContain("all 0");
-		await expect.poll(() => caption.innerText()).toContain("all 4 have tested it and agree.");
+		await expect.poll(() => caption.innerText()).toContain("all 4 have tested");
 		await expect.poll(() => page.locator(".ring .node.informed:not(.unconfirmed)").count()).toBe(4);
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.getByRole("heading", { name: /power of 521,/ }).waitFor();
@@ -252,7 +252,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const twin of network.twins) twin.set({ acquaintances: [] });
 	});
 
-	test("shows a node without HTTP as the others report it, with its protocol violations", async () => {
+	test("shows a foreign node as the others report it, with its protocol violations", async () => {
 		const faults = [
 			{ error: "bad-field ttl", count: 3, last: 1 },
 			{ error: "not-json", count: 1, last: 2 },
@@ -264,7 +264,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await foreign.getByText("alive", { exact: true }).waitFor();
 		await foreign.getByText("Cole and Robinson", { exact: true }).waitFor();
 		await foreign.getByText("14 from it, 18 to it").waitFor();
-		expect(await foreign.locator(".faults li").allInnerTexts()).toEqual([
+		expect(await foreign.locator(".violations li").allInnerTexts()).toEqual([
 			expect.stringMatching(/^a line that is not JSON 2 times, last at/),
 			expect.stringMatching(/^a field is missing or has the wrong type: ttl 6 times, last at/),
 		]);
@@ -272,7 +272,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await foreign.locator(".row", { hasText: "\u2192 Cole" }).first().waitFor();
 		await show("gossip");
 		await page.locator("[data-node='5999'] .body").click();
-		await page.locator(".aside", { hasText: "5999 is somebody's own node: it takes no orders from this page." }).waitFor();
+		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
 		for (const twin of network.twins.slice(0, 2)) twin.set({ links: [], acquaintances: [met(5999, { evicted: 1 })] });
@@ -288,8 +288,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.getByRole("button", { name: "Hold all messages" }).click();
 		network.lab.set({ under_way: 6 });
 		await page.locator(".health", { hasText: "all messages held" }).waitFor();
-		await page.getByRole("button", { name: "Let them arrive" }).click();
-		await page.getByRole("button", { name: "Go on" }).click();
+		await page.getByRole("button", { name: "Deliver held" }).click();
+		await page.getByRole("button", { name: "Resume" }).click();
 		await expect.poll(() => told).toEqual(["pause", "step", "resume"]);
 	});
 
@@ -304,7 +304,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			const rows = card(3).locator(".row");
 			// Riesel may have started a rumour before.
 			await rows.filter({ hasText: "introduces Riesel" }).first().waitFor();
-			await rows.filter({ hasText: "and before: HAVE 144" }).first().waitFor();
+			await rows.filter({ hasText: "earlier: HAVE 144" }).first().waitFor();
 			await rows.filter({ hasText: "1,279 ttl 2" }).first().click();
 			await page.getByRole("heading", { name: "Hurwitz found two to the power of 1,279, minus 1" }).waitFor();
 		});
@@ -314,7 +314,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await open(5004);
 			const log = card(3).getByRole("listbox");
 			await card(3).locator(".log select").selectOption("HAVE");
-			await card(3).getByText("how much the sender has of each node's signed log").waitFor();
+			await card(3).getByText("how much the sender has").waitFor();
 			await log.focus();
 			await expect.poll(() => log.getByRole("option").count()).toBeGreaterThanOrEqual(149);
 			network.twins[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
@@ -343,21 +343,19 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator("tr", { hasText: "searches for a factor of" }).filter({ hasText: "6 %" }).filter({ hasText: "4 days" }).waitFor();
 		await page.getByText("Idle: Robinson (asleep).").waitFor();
 		const progress = await page.locator("dl.progress").innerText();
-		for (const fact of ["9,227", "99,999,999", "42", "2, tested again"]) expect(progress).toContain(fact);
+		for (const fact of ["9,227", "99,999,999", "42", "2, being retested"]) expect(progress).toContain(fact);
 		await expect.poll(() => page.locator(".strip circle.prime-mark").count()).toBe(1);
-		const words = await page.locator(".strip .for-readers").innerText();
-		expect(words).toContain(
-			"from 100 to 99,999,999: 30 have a known factor, 42 were tested once, 3 are double-checked, 1 are prime, 2 disputed",
-		);
-		expect(words).toContain("All below 9,227 are done. Cole works on 4 blocks from 9,216; key stranger works on 1 block from 20,000");
+		const words = await page.locator(".strip .sr-only").innerText();
+		expect(words).toContain("100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed");
+		expect(words).toMatch(/below 9,227.* Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
 		two?.wakeUp();
 	});
 
-	test("shows unverified claims, trusted keys and all further fields", async () => {
+	test("shows unverified claims, trusted keys and unknown fields", async () => {
 		network.twins[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
 		await card(0).getByText("86,243 (by Riesel)").waitFor();
-		await card(0).getByText("Further fields").click();
+		await card(0).getByText("More fields").click();
 		await card(0).getByText("cheerful").waitFor();
 		await card(0).getByText("untrusted, 2 of 5 results confirmed, 1 batch").waitFor();
 		await expect.poll(() => card(0).locator(".own-key code").innerText()).toBe("key-of-5");
@@ -399,7 +397,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await card(0)
 			.locator("dt", { hasText: HOSTILE.slice(0, 60) })
 			.waitFor({ state: "attached" });
-		await card(0).locator(".log select").selectOption({ label: "1 fault of peers" });
+		await card(0).locator(".log select").selectOption({ label: "1 protocol violation" });
 		await card(0).locator(".row.fault", { hasText: HOSTILE }).waitFor();
 		await open(5002);
 		await card(1).getByRole("heading", { name: "5002" }).waitFor();
@@ -420,7 +418,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		small.twins[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
 		await page.goto(small.cluster.url);
 		await show("gossip");
-		await page.getByRole("button", { name: /^How .* became known/ }).click();
+		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		await page.locator(".space-time text", { hasText: "5999" }).waitFor();
 		expect(await page.evaluate(CUT_OFF)).toEqual([]);
 		await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(6);
@@ -438,17 +436,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const twin of small.twins) twin.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		await page.goto(small.cluster.url);
 		await show("gossip");
-		await page.getByRole("button", { name: /^How .*power of 5.* became known/ }).click();
-		await page.locator(".caption", { hasText: "all 4 have tested it and agree." }).waitFor();
+		await page.getByRole("button", { name: /^How .*power of 5.* spread/ }).click();
+		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();
-		await page.locator(".caption", { hasText: /1 of 4 have tested it and agree. The others knew a larger prime/ }).waitFor();
+		await page.locator(".caption", { hasText: /1 of 4 have tested.* larger prime/ }).waitFor();
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
 		await show("search");
-		await page.getByRole("heading", { name: "12 results a second" }).waitFor();
+		await page.getByRole("heading", { name: "12 results per second" }).waitFor();
 		small.twins[0]?.set({ acquaintances: [met(77)], links: [linkTo(77)] });
-		await page.getByRole("heading", { name: "20 results a second" }).waitFor();
+		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
 		small.twins[1]?.set({ search: { ...IDLE, workers: 0 } });
-		await page.getByText("Robinson does not search: it only forwards messages.").waitFor();
+		await page.getByText("Robinson does not search").waitFor();
 		await small.close();
 	});
 
@@ -461,7 +459,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.goto(`${server.url}/#nodes`);
 		await card(0).getByText("awake", { exact: true }).waitFor();
 		await node.close();
-		await card(0).getByText("It does not answer").waitFor();
+		await card(0).getByText("Not responding").waitFor();
 		await page.locator(".health", { hasText: "stopped" }).waitFor();
 		// A page that is opened now gets the node's name from the server.
 		await page.reload();

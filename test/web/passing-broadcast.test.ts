@@ -1,18 +1,22 @@
 // What a visitor's page shows as a broadcast, and which messages only introduce nodes to each other.
 import { expect, test } from "vitest";
-import { LatestBroadcast } from "../../src/web/join/passing-broadcast.ts";
+import { BroadcastTracker } from "../../src/web/join/passing-broadcast.ts";
 
 const LATER = 60_000;
 
 /** Node 2 has been a neighbour since time 0. */
 function visitor() {
-	const broadcasts = new LatestBroadcast();
+	const broadcasts = new BroadcastTracker();
 	let id = 0;
 	const prime = (originator: number, exponent: number, ttl: number) =>
 		({ msg_type: "PRIME", msg_id: ++id, msg_forwarder: 2, msg_originator: originator, ttl, data: exponent }) as const;
-	const receive = (originator: number, exponent: number, ttl: number, now = LATER): boolean =>
-		broadcasts.received(prime(originator, exponent, ttl), false, [2_203], now);
-	broadcasts.received({ ...prime(2, 2, 0), msg_type: "PONG", data: null }, false, [], 0);
+	/** Returns whether the message counts as a new broadcast. */
+	const receive = (originator: number, exponent: number, ttl: number, now = LATER): boolean => {
+		const before = broadcasts.latest;
+		broadcasts.onReceived(prime(originator, exponent, ttl), false, [2_203], now);
+		return broadcasts.latest !== before;
+	};
+	broadcasts.onReceived({ ...prime(2, 2, 0), msg_type: "PONG", data: null }, false, [], 0);
 	return { broadcasts, receive };
 }
 

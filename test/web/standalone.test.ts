@@ -46,7 +46,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 
 	test("starts a rumour, and has no serious accessibility fault", async () => {
 		await heading("Can you stop it?");
-		expect(await caption()).toMatch(/^All 12 know after \d+ ms\. .*25 messages; 14 .*duplicates/);
+		expect(await caption()).toMatch(/all 12 nodes in \d+ ms\. .*25 messages; 14 .*duplicates/);
 		expect(await seriousFaults(page)).toEqual([]);
 	});
 
@@ -62,30 +62,33 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		await page.locator("select[aria-label=links]").selectOption("2");
 		await page.locator(".caption", { hasText: /13 messages; 2 .*duplicates/ }).waitFor();
 		await page.locator("select[aria-label=nodes]").selectOption("20");
-		await page.locator(".caption", { hasText: "All 20 know after" }).waitFor();
+		await page.locator(".caption", { hasText: "all 20 nodes" }).waitFor();
 		expect(await page.locator(".score").innerText()).toContain("0 new");
 	});
 
-	test("takes cut links and the originator from its address; a node that is cut off finds a new link by itself", async () => {
+	test("takes cut links and the originator from its address; a node that is cut off opens a new link", async () => {
 		await openAt("#cut=5002-5009,5008-5009,5009-5010&starter=5004");
 		await heading("Nelson is cut off");
-		expect(await caption()).toContain("Nobody can do it with fewer: of 816 ways to cut 3 links, 12 work.");
-		expect(await page.locator("[data-node='5004']").getAttribute("aria-label")).toContain("Hurwitz, began");
-		await heading("All 12 know again");
-		expect(await caption()).toContain("by itself");
+		expect(await caption()).toMatch(/minimum.* 816 ways .* 3 links, 12 /);
+		expect(await page.locator("[data-node='5004']").getAttribute("aria-label")).toContain("Hurwitz, sent it");
+		await heading("all 12 nodes again");
+		expect(await caption()).toContain("on its own");
 	});
 
-	test.each(["#nodes=3", "#nodes=200&links=4", "#nodes=nonsense&links=-1&cut=x,5001-9999&starter=7"])("plays %s", async (address) => {
-		await openAt(address);
-		await heading("Can you stop it?");
-		const nodes = /nodes=(\d+)/.exec(address)?.[1] ?? "12";
-		expect(await caption()).toContain(`All ${nodes} know after`);
-		expect(wrongs).toEqual([]);
-	});
+	test.each(["#nodes=3", "#nodes=200&links=4", "#nodes=nonsense&links=-1&cut=x,5001-9999&starter=7"])(
+		"runs the network of %s",
+		async (address) => {
+			await openAt(address);
+			await heading("Can you stop it?");
+			const nodes = /nodes=(\d+)/.exec(address)?.[1] ?? "12";
+			expect(await caption()).toContain(`all ${nodes} nodes`);
+			expect(wrongs).toEqual([]);
+		},
+	);
 
 	test("shows that a rumour with too few hops does not reach everybody", async () => {
 		await openAt("#hops=1");
-		await heading("4 of 12 know");
+		await heading("4 of 12");
 		expect(await caption()).toMatch(/1 hop.*TTL/);
 	});
 
@@ -101,10 +104,10 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		await heading("Can you stop it?");
 		expect(await page.getByRole("checkbox", { name: "Every node runs your function" }).isChecked()).toBe(true);
 		await tryFunction((solved) => solved.replace("to: others", "to: []"));
-		await heading("4 of 12 know");
-		expect(await caption()).toContain("no node passed it on to them");
+		await heading("4 of 12");
+		expect(await caption()).toContain("no node passed it on");
 		await tryFunction((solved) => solved.replace("to: others", "to: nobody"));
-		await page.getByRole("alert").filter({ hasText: "nobody is not defined (at a PRIME" }).waitFor();
+		await page.getByRole("alert").filter({ hasText: "nobody is not defined (on a PRIME" }).waitFor();
 		await tryFunction((solved) => solved.replace("const actions", "while (true);\n\tconst actions"));
 		await page.getByRole("alert").filter({ hasText: "it does not return" }).waitFor();
 		expect(wrongs).toEqual([]);

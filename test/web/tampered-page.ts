@@ -1,5 +1,4 @@
-// The page for visitors with other code in the worker that runs the tests, as somebody with the browser's developer tools can have it: a proxy before the
-// real server.
+// A proxy in front of the visitors' page that injects code into the worker that runs the tests, as anybody could with the browser's developer tools.
 import { once } from "node:events";
 import { createServer, request as ask, type IncomingMessage, type RequestOptions } from "node:http";
 import type { AddressInfo } from "node:net";

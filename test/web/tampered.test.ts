@@ -1,5 +1,5 @@
 /** @module-tag long */
-// A visitor who changes the page's engine with the browser's developer tools, and so signs results of tests that never ran, is found out.
+// A visitor who changes the page's engine with the browser's developer tools, and so signs results of tests that never ran, is detected.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

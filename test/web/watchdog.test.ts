@@ -1,4 +1,4 @@
-// When the page takes a worker for stuck.
+// The watchdog that decides when a worker is stuck.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Watchdog } from "../../src/web/exercise/watchdog.ts";
 
@@ -6,13 +6,13 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test("a silent worker is noticed, but not one that was suspended together with its page", () => {
-	const onSilence = vi.fn();
-	const watchdog = new Watchdog(onSilence);
-	watchdog.expect(6_000);
-	// A phone was locked for a minute: the clock went on, and the timers did not.
+	const onTimeout = vi.fn();
+	const watchdog = new Watchdog(onTimeout);
+	watchdog.restart(6_000);
+	// A phone was locked for a minute: the clock advanced, but the timers were suspended.
 	vi.setSystemTime(Date.now() + 60_000);
 	vi.advanceTimersByTime(6_000);
-	expect(onSilence).not.toHaveBeenCalled();
+	expect(onTimeout).not.toHaveBeenCalled();
 	vi.advanceTimersByTime(6_000);
-	expect(onSilence).toHaveBeenCalledOnce();
+	expect(onTimeout).toHaveBeenCalledOnce();
 });

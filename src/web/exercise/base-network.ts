@@ -1,5 +1,6 @@
-// The network of the exercise, in virtual time: nodes that run the base protocol alone (src/protocol/base), and answer by the visitor's function.
-// A node reaches exactly the peers on its list, and nothing reconnects it, so the visitor sees what the function forgets.
+// Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every message with the visitor's function `respond`.
+// They run only the base protocol (src/protocol/base). A node can reach exactly the peers on its list and nothing reconnects it, so every omission in the
+// function becomes visible. The result is a Trace, which the page plays back.
 import type { Respond } from "../../protocol/respond.ts";
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
 import type { Message } from "../../protocol/base/messages.ts";
@@ -9,78 +10,79 @@ import { respondBy } from "../../protocol/custom-respond.ts";
 import { exponentsAbove, isKnown } from "../../search/exponents.ts";
 import { Clock, Timer } from "../../simulation/clock.ts";
 import { Chance } from "../../simulation/random.ts";
-import { FIRST_ID, type LargestPrime, NODES, type PeerChange, type Trace, type Transmission } from "./trace.ts";
+import { FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, type Trace, type Transmission } from "./trace.ts";
 
-/** Long enough that several primes spread, and that nodes evict the peers that the function forgets. */
+/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
 const DURATION_MS = 45_000;
-/** Slow enough that one sees a message travel. */
-const DELAY_MS = [250, 900] as const;
-/** A "search" waits this long, and then takes the next exponent from the list of known Mersenne primes. */
-const SEARCH_MS = [2_000, 28_000] as const;
-/** A correct function sends 1,500 messages. */
-const FLOOD = 25_000;
+/** Slow enough for the visitor to see a message travel. */
+const DELAY_RANGE_MS = [250, 900] as const;
+/** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
+const SEARCH_RANGE_MS = [2_000, 28_000] as const;
+/** Beyond this the network counts as flooded. A correct function sends 1,500 messages. */
+const MAX_MESSAGES = 25_000;
+/** Nodes do not periodically repeat their largest prime here. That would hide a function's failure to forward it. */
+const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 
-/** The nodes form a line: each is configured with the one before it. */
-export function playNetwork(respond: Respond): Trace {
-	const [clock, chance] = [new Clock(), new Chance(11)];
+/** At the start the nodes form a line: each is configured with the previous one as its peer. */
+export function simulateNetwork(respond: Respond): Trace {
+	const clock = new Clock();
+	const chance = new Chance(11);
 	const messages: Transmission[] = [];
 	const peerChanges: PeerChange[] = [];
 	const largestPrimes: LargestPrime[] = [];
-	const isFlooded = (): boolean => messages.length >= FLOOD;
+	const isFlooded = (): boolean => messages.length >= MAX_MESSAGES;
+	// No claim has to be refuted by trial division, since perform() answers every check at once.
+	const refutes = (): boolean => false;
 
-	const nodes = Array.from({ length: NODES }, (_, node) => {
+	const nodes = Array.from({ length: NODE_COUNT }, (_, node) => {
 		const id = FIRST_ID + node;
 		const assumedAlive = node === 0 ? [] : [id - 1];
-		// Nodes do not repeat their largest prime, which would hide that the function does not forward it.
-		const timing = { ...TIMING, catchUpEveryMs: Number.POSITIVE_INFINITY };
-		/** The verdict on a claim comes at once (see perform), so no quick check is needed. */
-		const refutes = (): boolean => false;
-		const options = { id, firstMessageId: 1, primeTtl: 2, timing, searches: true, assumedAlive };
+		const options = { id, firstMessageId: 1, primeTtl: 2, timing: TIMING_WITHOUT_REPEATS, searches: true, assumedAlive };
 		const base = new BaseNode(options, { random: chance.next, refutes, rules: BASE_RULES });
 		const timer = new Timer(clock);
-		/** Only the latest search may report. Counting up cancels the one that runs. */
-		let latestSearch = 0;
+		/** Only the search with this id may report a prime, so incrementing it cancels the running search. */
+		let currentSearchId = 0;
 
+		/** Passes an input to the node's state machine, and performs its outputs. */
 		const feed = (input: Input): void => {
 			const before = base.primes.largest;
 			for (const output of base.handle(clock.now, input)) perform(output);
-			const { exponent: prime, finder } = base.primes.largest;
-			if (prime !== before.exponent || finder !== before.finder)
-				largestPrimes.push({ at: clock.now, node, prime, finder: finder - FIRST_ID });
+			const { exponent, finder } = base.primes.largest;
+			if (exponent !== before.exponent || finder !== before.finder)
+				largestPrimes.push({ at: clock.now, node, exponent, finder: finder - FIRST_ID });
 			timer.set(base.timerAt(), () => feed({ type: "timer" }));
 		};
 		const perform = (output: Output): void => {
 			if (output.type === "send") for (const to of output.to) send(to, output.message);
-			else if (output.type === "check") {
-				const { claim } = output;
-				feed({ type: "verdict", claim, verdict: isKnown(claim.data) ? "prime" : "composite" });
-			} else if (output.type === "search") search(output.above);
-			else if (output.type === "stop-search") latestSearch++;
+			else if (output.type === "check")
+				feed({ type: "verdict", claim: output.claim, verdict: isKnown(output.claim.data) ? "prime" : "composite" });
+			else if (output.type === "search") search(output.above);
+			else if (output.type === "stop-search") currentSearchId++;
 			else if (output.type === "event" && output.event === "peer-joined") addPeer(output.facts.peer);
-			else if (output.type === "event" && output.event === "peer-evicted")
-				peerChanges.push({ at: clock.now, node, peer: output.facts.peer - FIRST_ID, isAdded: false });
+			else if (output.type === "event" && output.event === "peer-evicted") recordPeerChange(output.facts.peer, false);
 		};
 		const search = (above: number): void => {
-			const number = ++latestSearch;
-			clock.in(chance.between(...SEARCH_MS), () => number === latestSearch && feed({ type: "found", exponent: nextPrime(above) }));
+			const searchId = ++currentSearchId;
+			clock.in(
+				chance.between(...SEARCH_RANGE_MS),
+				() => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) }),
+			);
 		};
-		/** There are no connections here, so a peer on the list can be reached at once. */
+		const recordPeerChange = (peer: number, isAdded: boolean) => peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
+		/** There are no connections to open here, so a new peer can be reached at once. */
 		const addPeer = (peer: number): void => {
 			base.peers.get(peer)!.isLinked = true;
-			peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded: true });
+			recordPeerChange(peer, true);
 		};
 		const send = (to: number, message: Message): void => {
 			const receiver = nodes[to - FIRST_ID];
 			if (receiver === undefined || to === id || isFlooded()) return;
-			const { msg_type: type, msg_originator, data } = message;
-			const arrivesAt = clock.now + chance.between(...DELAY_MS);
-			const ends = { from: node, to: to - FIRST_ID };
-			messages.push({ sentAt: clock.now, arrivesAt, ...ends, type, originator: msg_originator - FIRST_ID, prime: data ?? 0 });
+			const arrivesAt = clock.now + chance.between(...DELAY_RANGE_MS);
+			const content = { exponent: message.data ?? 0, originator: message.msg_originator - FIRST_ID };
+			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, type: message.msg_type, ...content });
 			clock.at(arrivesAt, () => receiver.receive(message));
 		};
-		const receive = (message: Message): void => {
-			if (!isFlooded()) respondBy(respond, message, { id, base, refutes, ...BASE_RULES, toBase: feed, perform });
-		};
+		const receive = (message: Message): void => respondBy(respond, message, { id, base, refutes, ...BASE_RULES, toBase: feed, perform });
 		const start = (): void => {
 			feed({ type: "start" });
 			for (const peer of assumedAlive) addPeer(peer);
@@ -88,11 +90,11 @@ export function playNetwork(respond: Respond): Trace {
 		return { start, receive };
 	});
 	for (const { start } of nodes) start();
-	while (!isFlooded() && clock.now < DURATION_MS && clock.step());
+	while (!isFlooded() && clock.now < DURATION_MS) if (!clock.step()) break;
 	return { durationMs: DURATION_MS, messages, peerChanges, largestPrimes, floodedAt: isFlooded() ? clock.now : null };
 }
 
-function nextPrime(above: number): number {
+function nextKnownPrime(above: number): number {
 	for (const exponent of exponentsAbove(above)) if (isKnown(exponent)) return exponent;
 	return above;
 }

@@ -1,4 +1,4 @@
-// The functions that the visitor has written, one in each language. The browser keeps them for the next visit.
+// The code that the visitor has written in the exercise, one draft for each language. It is saved in localStorage for the next visit.
 import { FUNCTIONS, type Language } from "./functions.ts";
 
 export interface Drafts extends Readonly<Record<Language, string>> {
@@ -6,24 +6,24 @@ export interface Drafts extends Readonly<Record<Language, string>> {
 	readonly language: Language;
 }
 
-const STORED = "gimps-node respond";
+const STORAGE_KEY = "gimps-node respond";
 
 let drafts: Drafts = { language: "js", js: FUNCTIONS.js.start, py: FUNCTIONS.py.start };
 try {
-	drafts = { ...drafts, ...(JSON.parse(localStorage.getItem(STORED) ?? "{}") as object) };
+	drafts = { ...drafts, ...(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}") as object) };
 } catch {
-	// Some browsers store nothing for a page from the disk.
+	// Some browsers have no localStorage for a page opened from disk.
 }
 
 export function currentDrafts(): Drafts {
 	return drafts;
 }
 
-export function keepDrafts(changed: Drafts): void {
+export function saveDrafts(changed: Drafts): void {
 	drafts = changed;
 	try {
-		localStorage.setItem(STORED, JSON.stringify(changed));
+		localStorage.setItem(STORAGE_KEY, JSON.stringify(changed));
 	} catch {
-		// The functions are then kept until the page is closed.
+		// Without localStorage the drafts last until the page is closed.
 	}
 }

@@ -1,8 +1,9 @@
-// A text box for code: coloured, with line numbers, automatic indents and Ctrl+/ for comments. The browser's own undo works for every change.
+// The exercise's code editor: syntax highlighting, line numbers, automatic indentation, and Ctrl+/ for comments. It is a textarea with transparent text on
+// top of a <pre> that shows the highlighted code. The browser's own undo works for every change.
 import { useEffect, useRef } from "preact/hooks";
 import type { Language } from "./functions.ts";
 
-/** tokens: what is coloured. Its groups are a comment and a string; a match without either is a keyword. */
+/** `tokens` matches what is highlighted: a comment (group 1), a string (group 2), or else a keyword. */
 const SYNTAX: Readonly<Record<Language, { readonly comment: string; readonly indent: string; readonly tokens: RegExp }>> = {
 	js: {
 		comment: "//",
@@ -21,47 +22,48 @@ const SYNTAX: Readonly<Record<Language, { readonly comment: string; readonly ind
 interface EditorProps {
 	readonly code: string;
 	readonly language: Language;
-	readonly wrongLine: number | null;
+	readonly errorLine: number | null;
 	readonly onInput: (code: string) => void;
 }
 
-export function Editor({ code, language, wrongLine, onInput }: EditorProps) {
+export function Editor({ code, language, errorLine, onInput }: EditorProps) {
 	const area = useRef<HTMLTextAreaElement>(null);
-	const coloured = useRef<HTMLPreElement>(null);
+	const highlighted = useRef<HTMLPreElement>(null);
 	const { comment, indent, tokens } = SYNTAX[language];
-	const scroll = (): void => coloured.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
-	// Code that comes from a button is typed in, so it can be undone.
+	const syncScroll = (): void => highlighted.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
+	// Code that the parent sets, such as an example, is "typed" into the textarea, so that the user can undo it.
 	useEffect(() => {
 		const { current } = area;
 		if (current === null || current.value === code) return;
 		const focused = document.activeElement;
 		current.focus({ preventScroll: true });
 		current.select();
-		insert(current, code);
+		typeText(current, code);
 		current.setSelectionRange(0, 0);
 		if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
 	}, [code]);
-	useEffect(scroll);
-	const keyDown = (event: KeyboardEvent): void => {
+	useEffect(syncScroll);
+	const onKeyDown = (event: KeyboardEvent): void => {
 		const { value, selectionStart: from, selectionEnd: to } = area.current!;
 		const lineStart = value.lastIndexOf("\n", from - 1) + 1;
 		if (event.key === "Enter" && !event.shiftKey && !event.isComposing) {
 			event.preventDefault();
+			// Keeps the indentation of this line, and adds a level after an opening bracket or a colon.
 			const before = value.slice(lineStart, from);
-			insert(area.current!, `\n${/^\s*/.exec(before)![0]}${/[{([:]\s*$/.test(before) ? indent : ""}`);
+			typeText(area.current!, `\n${/^\s*/.exec(before)![0]}${/[{([:]\s*$/.test(before) ? indent : ""}`);
 		} else if (event.key === "/" && (event.ctrlKey || event.metaKey)) {
 			event.preventDefault();
-			const end = value.indexOf("\n", to);
-			area.current!.setSelectionRange(lineStart, end < 0 ? value.length : end);
-			insert(area.current!, toggled(value.slice(lineStart, end < 0 ? value.length : end), comment));
+			const lineEnd = `${value}\n`.indexOf("\n", to);
+			area.current!.setSelectionRange(lineStart, lineEnd);
+			typeText(area.current!, toggleComment(value.slice(lineStart, lineEnd), comment));
 		}
 	};
 	return (
 		<div class="editor">
-			<pre ref={coloured} aria-hidden="true">
+			<pre ref={highlighted} aria-hidden="true">
 				{code.split("\n").map((line, index) => (
-					<span key={index} data-line={index + 1} class={index + 1 === wrongLine ? "wrong" : undefined}>
-						{[...colouredParts(line, tokens)]}
+					<span key={index} data-line={index + 1} class={index + 1 === errorLine ? "error" : undefined}>
+						{[...highlight(line, tokens)]}
 						{"\n"}
 					</span>
 				))}
@@ -69,37 +71,37 @@ export function Editor({ code, language, wrongLine, onInput }: EditorProps) {
 			<textarea
 				ref={area}
 				aria-label="respond"
-				aria-describedby="trouble"
+				aria-describedby="code-error"
 				spellcheck={false}
 				autocapitalize="off"
 				autocomplete="off"
 				wrap="off"
 				defaultValue={code}
 				onInput={({ currentTarget }) => onInput(currentTarget.value)}
-				onScroll={scroll}
-				onKeyDown={keyDown}
+				onScroll={syncScroll}
+				onKeyDown={onKeyDown}
 			/>
 		</div>
 	);
 }
 
-/** Types the text over the selection. */
-function insert(area: HTMLTextAreaElement, text: string): void {
-	// Deprecated, and still the only way that keeps the undo history.
+/** Replaces the selection, as if the user had typed the text. */
+function typeText(area: HTMLTextAreaElement, text: string): void {
+	// execCommand is deprecated, but still the only way to preserve the undo history.
 	if (document.execCommand("insertText", false, text)) return;
 	area.setRangeText(text, area.selectionStart, area.selectionEnd, "end");
 	area.dispatchEvent(new InputEvent("input", { bubbles: true }));
 }
 
-/** Makes all lines comments, or removes the signs if all are comments. */
-function toggled(text: string, comment: string): string {
+/** Comments out all lines, or uncomments them if all are commented out. */
+function toggleComment(text: string, comment: string): string {
 	const lines = text.split("\n");
-	const isComment = lines.every((line) => line.trim() === "" || line.trim().startsWith(comment));
-	const [from, to] = isComment ? [new RegExp(`${comment} ?`), ""] : [/(?=\S)/, `${comment} `];
+	const isCommented = lines.every((line) => line.trim() === "" || line.trim().startsWith(comment));
+	const [from, to] = isCommented ? [new RegExp(`${comment} ?`), ""] : [/(?=\S)/, `${comment} `];
 	return lines.map((line) => line.replace(from, to)).join("\n");
 }
 
-function* colouredParts(line: string, tokens: RegExp) {
+function* highlight(line: string, tokens: RegExp) {
 	let from = 0;
 	for (const { 0: text, 1: comment, 2: string, index } of line.matchAll(tokens)) {
 		yield line.slice(from, index);

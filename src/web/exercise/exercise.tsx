@@ -1,90 +1,91 @@
-// The exercise: a box for the function `respond`, the network that runs it, and the rules that it has to keep. Everything runs in this browser.
+// The exercise, in which a visitor writes `respond`, the function that decides what a node does with each message. The page has an editor, a simulated
+// network that runs the function, and a checklist of rules. After each edit a worker runs the function again (runner.ts). No server is involved.
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { copy } from "../clipboard.ts";
-import { prefersStill, useFrames } from "../replay.ts";
+import { useClipboard } from "../clipboard.ts";
+import { classes, prefersReducedMotion, useAnimationFrames, useRedraw } from "../parts.tsx";
+import { currentDrafts, type Drafts, saveDrafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
-import { currentDrafts, type Drafts, keepDrafts } from "./drafts.ts";
-import { afterStep, FUNCTIONS, type Language, mistaken, solved } from "./functions.ts";
-import { errorWords, headlineOf, troubleWords } from "./headline.ts";
+import { applyStep, FUNCTIONS, type Language, mistaken, solved } from "./functions.ts";
+import { describeError, describeFailure, headlineOf } from "./headline.ts";
 import { drawNetwork, drawTimeline } from "./picture.ts";
-import { RULES, type Verdict } from "./rules.ts";
-import { type Attempt, type Outcome, Runner } from "./runner.ts";
+import { NOT_CHECKED, RULES, type Verdict } from "./rules.ts";
+import { type Attempt, type Failure, Runner } from "./runner.ts";
 import type { Trace } from "./trace.ts";
 import type { Result } from "./worker.ts";
 import "./exercise.css";
 
 const LANGUAGES: Readonly<Record<Language, string>> = { js: "JavaScript", py: "Python" };
-/** After the last keystroke. */
-const TYPING_MS = 150;
-/** In the middle of a word every function is unreadable for a moment. */
-const UNREADABLE_MS = 700;
-const INTRO = (
+/** The function is run this long after the last keystroke. */
+const DEBOUNCE_MS = 150;
+/** A load error is shown only after this delay, since code is often invalid for a moment during typing. */
+const LOAD_ERROR_DELAY_MS = 700;
+const DEFAULT_INTRO = (
 	<p class="soft">
-		Each of these nodes runs the function <code>respond</code> for every message that it gets. Change it, and watch the network.{" "}
+		Each of these nodes runs the function <code>respond</code> for every message that it receives. Edit it, and watch the network.{" "}
 		<a href="#function=own">Then try to stop a rumour in it.</a>
 	</p>
 );
-const NEXT = <a href="#nodes=100&links=4&function=own">Run 100 complete nodes with it</a>;
+const DEFAULT_NEXT_STEP = <a href="#nodes=100&links=4&function=own">Run 100 complete nodes with it</a>;
 
+/** A class (join/student.tsx) sets these. The callbacks are those of the first rendering. */
 interface ExerciseProps {
-	/** Stands above the headline. */
+	/** Shown above the headline. */
 	readonly intro?: ComponentChild;
-	/** Is offered when the function is right. */
-	readonly next?: ComponentChild;
-	/** Called with the result of each function that could be run. */
+	/** Offered once the function is correct. */
+	readonly nextStep?: ComponentChild;
 	readonly onResult?: (result: Result, attempt: Attempt) => void;
-	/** Called with the reason if a function could not be run. */
-	readonly onTrouble?: (reason: string) => void;
+	readonly onFailure?: (reason: string) => void;
 }
 
-export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: ExerciseProps) {
-	const [drafts, setDrafts] = useState(currentDrafts);
+/** Runs the code whenever it changes. `result` is from the last run that had one, and `failure` is set if the latest run had none. */
+function useRun({ code, language }: Attempt, { onResult, onFailure }: ExerciseProps) {
 	const [isBusy, setBusy] = useState(true);
 	const [result, setResult] = useState<Result | null>(null);
-	/** Why the latest function gave no result; null if it did. */
-	const [trouble, setTrouble] = useState<Exclude<Outcome, Result> | null>(null);
-	const waiting = useRef<ReturnType<typeof setTimeout>>(undefined);
+	const [failure, setFailure] = useState<Failure | null>(null);
+	const showTimer = useRef<ReturnType<typeof setTimeout>>(undefined);
 	const runner = useMemo(() => {
-		const show = (outcome: Outcome, attempt: Attempt): void => {
+		const show = (outcome: Result | Failure, attempt: Attempt): void => {
 			setBusy(false);
-			if (outcome.type !== "result") {
-				setTrouble(outcome);
-				return onTrouble?.(troubleWords(outcome));
-			}
-			setTrouble(null);
+			setFailure(outcome.type === "result" ? null : outcome);
+			if (outcome.type !== "result") return onFailure?.(describeFailure(outcome));
 			setResult(outcome);
 			onResult?.(outcome, attempt);
 		};
 		return new Runner((outcome, attempt) => {
-			waiting.current = setTimeout(() => show(outcome, attempt), outcome.type === "unreadable" ? UNREADABLE_MS : 0);
+			showTimer.current = setTimeout(() => show(outcome, attempt), outcome.type === "load-error" ? LOAD_ERROR_DELAY_MS : 0);
 		});
 	}, []);
 	useEffect(() => () => runner.close(), []);
-	const { language } = drafts;
-	const code = drafts[language];
 	useEffect(() => {
 		setBusy(true);
-		clearTimeout(waiting.current);
-		const typing = setTimeout(() => runner.run({ code, language }), TYPING_MS);
-		return () => clearTimeout(typing);
+		clearTimeout(showTimer.current);
+		const debounceTimer = setTimeout(() => runner.run({ code, language }), DEBOUNCE_MS);
+		return () => clearTimeout(debounceTimer);
 	}, [code, language]);
-	const change = (part: Partial<Drafts>): void => {
-		const changed = { ...drafts, ...part };
-		setDrafts(changed);
-		keepDrafts(changed);
-	};
-	const write = (text: string): void => change({ [language]: text });
+	return { isBusy, result, failure };
+}
 
-	const { start, firstHole, mistakes } = FUNCTIONS[language];
-	const hint = code === start ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstHole}.` : "";
+export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, ...callbacks }: ExerciseProps) {
+	const redraw = useRedraw();
+	const { language } = currentDrafts();
+	const code = currentDrafts()[language];
+	const { isBusy, result, failure } = useRun({ code, language }, callbacks);
+	const updateDrafts = (changes: Partial<Drafts>): void => {
+		saveDrafts({ ...currentDrafts(), ...changes });
+		redraw();
+	};
+	const setCode = (text: string): void => updateDrafts({ [language]: text });
+
+	const { start, firstGapLine, mistakes } = FUNCTIONS[language];
+	const hint = code === start ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstGapLine}.` : "";
 	const [title, caption] = result === null ? ["Twelve nodes, one function", "One moment ..."] : headlineOf(result, hint);
-	const verdicts = trouble === null ? (result?.verdicts ?? null) : null;
-	const fault = trouble === null ? result?.faults[0] : undefined;
-	const isSolved = verdicts !== null && fault === undefined && verdicts.every(({ standing }) => standing === "holds");
-	const wrongLine = trouble?.type === "unreadable" ? trouble.line : (fault?.line ?? null);
+	const verdicts = failure === null ? (result?.verdicts ?? []) : [];
+	const error = failure === null ? result?.errors[0] : undefined;
+	const isSolved = error === undefined && verdicts.length > 0 && verdicts.every(({ standing }) => standing === "holds");
+	const errorLine = failure?.type === "load-error" ? failure.line : (error?.line ?? null);
 	return (
-		<main class={`exercise${isBusy || trouble !== null ? " outdated" : ""}`} aria-busy={isBusy}>
+		<main class={classes("exercise", (isBusy || failure !== null) && "outdated")} aria-busy={isBusy}>
 			<header>
 				{intro}
 				<div role="status">
@@ -92,12 +93,12 @@ export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: Ex
 					<p class="caption">{caption}</p>
 				</div>
 			</header>
-			<Network trace={result?.trace ?? null} label={`${title} ${caption}`} />
+			<NetworkPlayer trace={result?.trace ?? null} label={`${title} ${caption}`} />
 			<section class="verdict">
-				<Rules verdicts={verdicts} stepOf={(rule) => afterStep(code, language, rule)} onStep={write} />
+				<Rules verdicts={verdicts} codeAfterStep={(rule) => applyStep(code, language, rule)} onStep={setCode} />
 				{isSolved && (
 					<div class="next">
-						{next}
+						{nextStep}
 						<SaveFunction code={code} language={language} />
 					</div>
 				)}
@@ -105,9 +106,9 @@ export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: Ex
 			<section class="code" aria-label="Your function">
 				<div class="wrap">
 					<span role="group" aria-label="Language">
-						{(Object.keys(LANGUAGES) as Language[]).map((one) => (
-							<button key={one} aria-pressed={one === language} onClick={() => change({ language: one })}>
-								{LANGUAGES[one]}
+						{(Object.keys(LANGUAGES) as Language[]).map((option) => (
+							<button key={option} aria-pressed={option === language} onClick={() => updateDrafts({ language: option })}>
+								{LANGUAGES[option]}
 							</button>
 						))}
 					</span>
@@ -117,7 +118,8 @@ export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: Ex
 						onChange={({ currentTarget }) => {
 							const { value } = currentTarget;
 							currentTarget.value = "";
-							write(value === "start" ? start : value === "solved" ? solved(language) : mistaken(language, Number(value)));
+							if (value === "start") setCode(start);
+							else setCode(value === "solved" ? solved(language) : mistaken(language, Number(value)));
 						}}
 					>
 						<option value="">Try a function that ...</option>
@@ -126,13 +128,13 @@ export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: Ex
 								{name}
 							</option>
 						))}
-						<option value="solved">is right</option>
-						<option value="start">has holes (start over)</option>
+						<option value="solved">is correct</option>
+						<option value="start">has gaps (start over)</option>
 					</select>
 				</div>
-				<Editor key={language} code={code} language={language} wrongLine={wrongLine} onInput={write} />
-				<p id="trouble" class="fault" role="status">
-					{trouble !== null ? troubleWords(trouble) : fault !== undefined && errorWords(fault)}
+				<Editor key={language} code={code} language={language} errorLine={errorLine} onInput={setCode} />
+				<p id="code-error" class="bad" role="status">
+					{failure !== null ? describeFailure(failure) : error && describeError(error)}
 				</p>
 				<Reference language={language} />
 			</section>
@@ -140,20 +142,26 @@ export function Exercise({ intro = INTRO, next = NEXT, onResult, onTrouble }: Ex
 	);
 }
 
-/** Virtual time passes this much faster than real time. */
-const SPEED = 4;
-/** Shown first if the user prefers still pictures: by then the function has had an effect. */
-const STILL_MS = 12_000;
+/** Virtual time passes this many times faster than real time. */
+const PLAYBACK_SPEED = 4;
+/** The moment that is shown first to users who prefer reduced motion. By then the function has had an effect. */
+const STILL_TIME_MS = 12_000;
 
-function Network({ trace, label }: { readonly trace: Trace | null; readonly label: string }) {
-	const [network, timeline] = [useRef<HTMLCanvasElement>(null), useRef<HTMLCanvasElement>(null)];
-	const [isPlaying, setPlaying] = useState(() => !prefersStill());
-	const [time, setTime] = useState(isPlaying ? 0 : STILL_MS);
-	const [, redraw] = useState({});
+/** Plays the trace in a loop. An invisible slider on top of the timeline lets the user seek. */
+function NetworkPlayer({ trace, label }: { readonly trace: Trace | null; readonly label: string }) {
+	const network = useRef<HTMLCanvasElement>(null);
+	const timeline = useRef<HTMLCanvasElement>(null);
+	const [isPlaying, setPlaying] = useState(() => !prefersReducedMotion());
+	const [time, setTime] = useState(isPlaying ? 0 : STILL_TIME_MS);
+	const redraw = useRedraw();
 	const durationMs = trace?.durationMs ?? 1;
-	useFrames(isPlaying && trace !== null, (passed) => setTime((from) => (from + passed * SPEED) % durationMs));
+	useAnimationFrames(isPlaying && trace !== null, (elapsedMs) => setTime((current) => (current + elapsedMs * PLAYBACK_SPEED) % durationMs));
+	const seek = (target: number): void => {
+		setPlaying(false);
+		setTime(target);
+	};
 	useEffect(() => {
-		const observer = new ResizeObserver(() => redraw({}));
+		const observer = new ResizeObserver(redraw);
 		observer.observe(network.current!);
 		return () => observer.disconnect();
 	}, []);
@@ -169,22 +177,17 @@ function Network({ trace, label }: { readonly trace: Trace | null; readonly labe
 				<canvas ref={timeline} aria-hidden="true" />
 				<input
 					type="range"
-					min="0"
 					max={durationMs}
 					step="50"
 					value={time}
 					aria-label="Time"
-					onInput={({ currentTarget }) => {
-						setPlaying(false);
-						setTime(Number(currentTarget.value));
-					}}
+					onInput={(event) => seek(event.currentTarget.valueAsNumber)}
 				/>
 			</div>
 			<div class="wrap">
 				<button onClick={() => setPlaying(!isPlaying)}>{isPlaying ? "Pause" : "Play"}</button>
 				<span class="small">
-					The number in a node is the exponent p of the largest prime 2ᵖ − 1 that it knows; its colour is that of the finder. Below: how far
-					each prime got.
+					Each node shows the exponent p of its largest prime 2ᵖ − 1, in the colour of the finder. Below: how far each prime spread.
 				</span>
 			</div>
 		</section>
@@ -192,20 +195,22 @@ function Network({ trace, label }: { readonly trace: Trace | null; readonly labe
 }
 
 interface RulesProps {
-	readonly verdicts: readonly Verdict[] | null;
-	/** The code after the step for this rule, counted from 1; null if there is no such step. */
-	readonly stepOf: (rule: number) => string | null;
+	/** Empty while there is no result. */
+	readonly verdicts: readonly Verdict[];
+	/** Returns the code with the fix for this rule (counted from 1) applied; null if there is no such fix. */
+	readonly codeAfterStep: (rule: number) => string | null;
 	readonly onStep: (code: string) => void;
 }
 
-function Rules({ verdicts, stepOf, onStep }: RulesProps) {
-	const first = verdicts?.findIndex(({ standing }) => standing === "fails") ?? -1;
+/** The checklist. A rule that fails has an explanation, and only the first of these is expanded. */
+function Rules({ verdicts, codeAfterStep, onStep }: RulesProps) {
+	const firstFailing = verdicts.findIndex(({ standing }) => standing === "fails");
 	return (
 		<fieldset class="rules">
 			<legend>Rules</legend>
 			{RULES.map(({ text }, index) => {
-				const { standing, reason, messages } = verdicts?.[index] ?? { standing: "waits", reason: "", messages: [] };
-				const step = standing === "fails" ? stepOf(index + 1) : null;
+				const { standing, reason, messages } = verdicts[index] ?? NOT_CHECKED;
+				const fixedCode = standing === "fails" ? codeAfterStep(index + 1) : null;
 				return (
 					<div key={text} class={standing}>
 						<label>
@@ -219,10 +224,10 @@ function Rules({ verdicts, stepOf, onStep }: RulesProps) {
 							{text}
 						</label>
 						{standing === "fails" && (
-							<details open={index === first}>
+							<details open={index === firstFailing}>
 								<summary id={`reason-${index}`}>{`But ${reason}.`}</summary>
 								<Messages messages={messages} reason={reason} />
-								{step !== null && <button onClick={() => onStep(step)}>Do this step for me</button>}
+								{fixedCode !== null && <button onClick={() => onStep(fixedCode)}>Do this step for me</button>}
 							</details>
 						)}
 					</div>
@@ -232,16 +237,17 @@ function Rules({ verdicts, stepOf, onStep }: RulesProps) {
 	);
 }
 
-/** Fields that the reason names stand out. */
+/** The messages of a failed check. Fields that the reason mentions are highlighted. */
 function Messages({ messages, reason }: Pick<Verdict, "messages" | "reason">) {
 	return (
 		<ul>
-			{messages.map(({ from, to, fields }, index) => (
+			{messages.map(({ from, to, type, fields }, index) => (
 				<li key={index} class="wrap">
 					<b>{`${from} \u2192 ${to}`}</b>
+					<span class={reason.includes("msg_type") ? "bad" : undefined}>{type}</span>
 					{fields.map(([name, value]) => (
 						<span key={name} class={reason.includes(name) ? "bad" : undefined}>
-							{name === "msg_type" ? value : `${name} ${value}`}
+							{name} {value}
 						</span>
 					))}
 				</li>
@@ -250,16 +256,16 @@ function Messages({ messages, reason }: Pick<Verdict, "messages" | "reason">) {
 	);
 }
 
-/** The same function runs real nodes. */
+/** Explains how to run a real node with the function. */
 function SaveFunction({ code, language }: { readonly code: string; readonly language: Language }) {
-	const [isCopied, setCopied] = useState(false);
+	const { isCopied, copy } = useClipboard();
 	const file = `respond.${language}`;
-	const address = `data:text/plain,${encodeURIComponent(code)}`;
+	const dataUrl = `data:text/plain,${encodeURIComponent(code)}`;
 	return (
 		<>
 			<p>
-				It also runs real nodes. <a href={address} download={file}>{`Save it as ${file}`}</a>, or{" "}
-				<button class="plain" onClick={() => void copy(code).then(setCopied)}>
+				It works in real nodes, too. <a href={dataUrl} download={file}>{`Save it as ${file}`}</a>, or{" "}
+				<button class="plain" onClick={() => copy(code)}>
 					{isCopied ? "copied" : "copy it"}
 				</button>
 				, and join the network of <code>npm start</code>:
@@ -272,7 +278,7 @@ function SaveFunction({ code, language }: { readonly code: string; readonly lang
 type Definition = readonly [name: string, meaning: string];
 const MESSAGE_FIELDS: readonly Definition[] = [
 	["msg_type", "PING, PONG or PRIME"],
-	["msg_id", "the number that its originator gave to it"],
+	["msg_id", "the number that its originator gave it"],
 	["msg_forwarder", "the node that sent this copy"],
 	["msg_originator", "the node that created the message: the finder of a PRIME"],
 	["ttl", "how many more times it may be forwarded"],
@@ -281,9 +287,9 @@ const MESSAGE_FIELDS: readonly Definition[] = [
 const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 	js: [
 		...MESSAGE_FIELDS.map(([name, meaning]): Definition => [`message.${name}`, meaning]),
-		["state.id, state.peers", "your own number, and those of your peers"],
+		["state.id, state.peers", "your own id, and those of your peers"],
 		["state.biggest_prime", "the largest exponent that you know; biggest_prime_sender found it"],
-		["state.hasSeen(message)", "whether you have remembered it before"],
+		["state.hasSeen(message)", "whether you have already remembered it"],
 		['{ do: "hear", peer }', "this peer is alive; a new one joins your list"],
 		['{ do: "remember" }', "from now on hasSeen(message) is true"],
 		['{ do: "believe", exponent, sender }', "this is the largest prime now, and the sender found it"],
@@ -291,9 +297,9 @@ const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 	],
 	py: [
 		...MESSAGE_FIELDS,
-		["MY_PORT", "your own number"],
+		["MY_PORT", "your own id"],
 		["STATE", 'a dictionary with "peers", "biggest_prime" and "biggest_prime_sender"'],
-		["RECEIVED_MESSAGES", "a set for the messages that came"],
+		["RECEIVED_MESSAGES", "a set for the messages that you have seen"],
 		["update_last_heard_from(peer)", "this peer is alive; a new one joins your list"],
 		["send_message_to(peer, message, forwarded)", "forwarded: whether it is a copy of another node's message"],
 	],
@@ -302,7 +308,7 @@ const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 function Reference({ language }: { readonly language: Language }) {
 	return (
 		<details class="reference">
-			<summary>What the function gets, and what it can do</summary>
+			<summary>What the function receives, and what it can do</summary>
 			<dl>
 				{REFERENCE[language].map(([name, meaning]) => (
 					<div key={name}>

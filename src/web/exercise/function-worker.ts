@@ -1,59 +1,61 @@
-// The worker that runs the visitor's function (worker.ts), as the page sees it.
-// Guarantee: whatever the function does, the page stays responsive. A function that does not return is ended together with its worker.
+// The page's handle on the worker that runs the visitor's function (worker.ts). The page stays responsive whatever the function does: a busy worker sends
+// heartbeats, and if they stop, the function is stuck and the worker is terminated.
 import { Watchdog } from "./watchdog.ts";
-import type { Order, Report } from "./worker.ts";
+import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
-import Thread from "./worker.ts?worker&inline";
+import InlineWorker from "./worker.ts?worker&inline";
 
-/** The worker reports every 0.1 s as long as the function returns. */
-const SILENT_MS = 2_000;
+/** A busy worker sends a heartbeat about every 0.1 s. */
+const HEARTBEAT_TIMEOUT_MS = 2_000;
 /** On a busy machine the browser may take this long to load the worker. */
-const START_MS = 15_000;
+const START_TIMEOUT_MS = 15_000;
 
+/** The worker has been terminated when onHang or onCrash is called. */
 interface Callbacks {
 	readonly onReport: (report: Report) => void;
-	/** The function did not return, and the worker was ended. */
-	readonly onEndless: () => void;
-	/** The worker failed because of a bug of this page, and was ended. */
-	readonly onFailure: (message: string) => void;
+	/** The function did not return. */
+	readonly onHang: () => void;
+	/** The worker threw because of a bug in this page. */
+	readonly onCrash: (reason: string) => void;
 }
 
 export class FunctionWorker {
 	readonly #callbacks: Callbacks;
-	#thread: Worker | null = null;
+	#worker: Worker | null = null;
 	readonly #watchdog = new Watchdog(() => {
-		this.end();
-		this.#callbacks.onEndless();
+		this.terminate();
+		this.#callbacks.onHang();
 	});
 
 	constructor(callbacks: Callbacks) {
 		this.#callbacks = callbacks;
 	}
 
-	/** Starts the worker if it does not run. */
-	send(order: Order): void {
-		this.#thread ??= this.#start();
-		this.#thread.postMessage(order, []);
-		this.#watchdog.expect(START_MS);
+	/** Starts the worker if it is not running. */
+	send(command: Command): void {
+		this.#worker ??= this.#start();
+		this.#worker.postMessage(command, []);
+		this.#watchdog.restart(START_TIMEOUT_MS);
 	}
 
-	end(): void {
+	terminate(): void {
 		this.#watchdog.stop();
-		this.#thread?.terminate();
-		this.#thread = null;
+		this.#worker?.terminate();
+		this.#worker = null;
 	}
 
 	#start(): Worker {
-		const thread = new Thread();
-		thread.addEventListener("message", ({ data }: MessageEvent<Report>) => {
-			this.#watchdog.stop();
-			if (data.type === "alive" || data.type === "announced") this.#watchdog.expect(SILENT_MS);
-			this.#callbacks.onReport(data);
+		const worker = new InlineWorker();
+		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
+			// All other reports mean that the worker has finished its command.
+			if (report.type === "heartbeat" || report.type === "calling") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
+			else this.#watchdog.stop();
+			this.#callbacks.onReport(report);
 		});
-		thread.addEventListener("error", ({ message }) => {
-			this.end();
-			this.#callbacks.onFailure(message);
+		worker.addEventListener("error", ({ message }) => {
+			this.terminate();
+			this.#callbacks.onCrash(`internal error: ${message}`);
 		});
-		return thread;
+		return worker;
 	}
 }

@@ -1,19 +1,25 @@
-// The functions that the exercise offers: the one with holes to begin with, the lines that fill each hole, and common mistakes to try.
+// The sample code of the exercise, in JavaScript and Python: a starting version of `respond` with gaps, the steps that fill them, the solution, and
+// common mistakes to try.
 //
-// In a template, a line that begins with a digit is one version of the passage at that place. Version 0 is the hole that the visitor finds. Version N
-// replaces the one before it, and makes the function keep rule N (see RULES in rules.ts). Some rules are kept by an earlier step already.
+// All are derived from one template per language. Lines without a leading digit never change. Lines with a digit are versions of one passage:
+//
+//   0  // send(...)        in the starting version
+//   5  send(peers)         replaces it in the step for rule 5 (counted from 1, see rules.ts)
+//   8  send(otherPeers)    replaces that in the step for rule 8; the last version is part of the solution
+//
+// Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them.
 
 export type Language = "js" | "py";
 
-const JAVASCRIPT = `// Every node in the picture runs this for each message that it gets.
+const JAVASCRIPT = `// Every node in the picture runs this for each message that it receives.
 export default function respond(state, message) {
 	const actions = [];
 
-	// The node that sent this copy is alive. Record it, or it is evicted:
+	// The node that sent this copy is alive. Record that, or it will be evicted:
 0	// actions.push({ do: "hear", peer: message.msg_forwarder });
 1	actions.push({ do: "hear", peer: message.msg_forwarder });
 
-	// Did the message come before? Then stop here. Else remember it:
+	// Stop if the message is a duplicate. Otherwise remember it:
 0	// if (state.hasSeen(message)) return actions;
 0	// actions.push({ do: "remember" });
 9	if (state.hasSeen(message)) return actions;
@@ -30,7 +36,7 @@ export default function respond(state, message) {
 	}
 
 	if (message.msg_type === "PRIME") {
-		// Is it larger than state.biggest_prime? Then it counts. Who found it?
+		// Accept it if it is larger than state.biggest_prime. Who found it?
 0		// const find = { exponent: message.data, sender: ... };
 0		// actions.push({ do: "believe", ...find });
 3		const find = { exponent: message.data, sender: message.msg_originator };
@@ -56,20 +62,20 @@ export default function respond(state, message) {
 }
 `;
 
-const SEEN = "if msg_originator == MY_PORT or (msg_originator, msg_id) in RECEIVED_MESSAGES:";
+const IF_DUPLICATE = "if msg_originator == MY_PORT or (msg_originator, msg_id) in RECEIVED_MESSAGES:";
 
-const PYTHON = `# Every node in the picture runs this for each message that it gets.
+const PYTHON = `# Every node in the picture runs this for each message that it receives.
 def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 
-    # The node that sent this copy is alive. Record it, or it is evicted:
+    # The node that sent this copy is alive. Record that, or it will be evicted:
 0    # update_last_heard_from(msg_forwarder)
 1    update_last_heard_from(msg_forwarder)
 
-    # Is it your own, or did it come before? Then stop here. Else remember it:
-0    # ${SEEN}
+    # Stop if the message is your own or a duplicate. Otherwise remember it:
+0    # ${IF_DUPLICATE}
 0    #     return
 0    # RECEIVED_MESSAGES.add((msg_originator, msg_id))
-9    ${SEEN}
+9    ${IF_DUPLICATE}
 9        return
 9    RECEIVED_MESSAGES.add((msg_originator, msg_id))
 
@@ -79,7 +85,7 @@ def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 2        send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False)
 
     if msg_type == PRIME:
-        pass  # Is it larger than your largest? Then it counts. Who found it?
+        pass  # Accept it if it is larger than your largest. Who found it?
 0        # if data > STATE["biggest_prime"]:
 0        #     STATE["biggest_prime"] = data
 0        #     STATE["biggest_prime_sender"] = ...
@@ -107,70 +113,70 @@ def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 `;
 
 interface Version {
-	/** The digit of its lines; "" for text that never changes. */
+	/** The leading digit of its lines; "" for text that never changes. */
 	readonly rule: string;
 	text: string;
 }
 
-/** Splits a template into passages, each with its versions. */
-function passagesOf(template: string): readonly (readonly Version[])[] {
+/** Returns the passages of a template, each as the list of its versions. */
+function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 	const passages: Version[][] = [];
 	for (const line of template.match(/.*\n/g)!) {
-		const [, rule = "", text = ""] = /^(\d?)([^]*)$/.exec(line)!;
-		const latest = passages.at(-1)?.at(-1);
-		if (latest?.rule === rule) latest.text += text;
-		else if (rule > "0") passages.at(-1)!.push({ rule, text });
-		else passages.push([{ rule, text }]);
+		const rule = /^\d?/.exec(line)![0];
+		const text = line.slice(rule.length);
+		const lastVersion = passages.at(-1)?.at(-1);
+		if (lastVersion?.rule === rule) lastVersion.text += text;
+		else if (rule === "" || rule === "0") passages.push([{ rule, text }]);
+		else passages.at(-1)!.push({ rule, text });
 	}
 	return passages;
 }
 
-/** A mistake as a change of the correct function: one text replaced by another. */
 type Change = readonly [from: string, to: string];
+/** The changes turn the solution into a function with this mistake. */
 type Mistake = readonly [name: string, ...changes: readonly Change[]];
 
-function createFunctions(template: string, mistakes: readonly Mistake[]) {
-	const passages = passagesOf(template);
+function parseTemplate(template: string, mistakes: readonly Mistake[]) {
+	const passages = splitIntoPassages(template);
 	return {
 		passages,
 		mistakes,
-		/** The function with all its holes. */
+		/** The starting version, with all its gaps. */
 		start: passages.map(([first]) => first!.text).join(""),
-		/** The line of the first hole. */
-		firstHole: template.split("\n").findIndex((line) => line.startsWith("0")) + 1,
+		firstGapLine: template.split("\n").findIndex((line) => line.startsWith("0")) + 1,
 	};
 }
 
 export const FUNCTIONS = {
-	js: createFunctions(JAVASCRIPT, [
+	js: parseTemplate(JAVASCRIPT, [
 		["credits the forwarder", ["sender: message.msg_originator", "sender: message.msg_forwarder"]],
 		["does not lower the ttl", ["ttl: message.ttl - 1", "ttl: message.ttl"]],
 		["does not notice duplicates", ["if (state.hasSeen(message))", "// if (state.hasSeen(message))"]],
 		[
-			"does neither lower the ttl nor notice duplicates",
+			"makes both of these mistakes",
 			["ttl: message.ttl - 1", "ttl: message.ttl"],
 			["if (state.hasSeen(message))", "// if (state.hasSeen(message))"],
 		],
 		["throws an error", ["state.peers.filter", "state.neighbours.filter"]],
 		["never ends", ["if (message.ttl > 0)", "while (message.ttl > 0)"]],
 	]),
-	py: createFunctions(PYTHON, [
+	py: parseTemplate(PYTHON, [
 		["credits the forwarder", ['["biggest_prime_sender"] = msg_originator', '["biggest_prime_sender"] = msg_forwarder']],
 		["does not lower the ttl", ['"ttl": ttl - 1', '"ttl": ttl']],
-		["does not notice duplicates", [SEEN, "if False:"]],
-		["does neither lower the ttl nor notice duplicates", ['"ttl": ttl - 1', '"ttl": ttl'], [SEEN, "if False:"]],
+		["does not notice duplicates", [IF_DUPLICATE, "if False:"]],
+		["makes both of these mistakes", ['"ttl": ttl - 1', '"ttl": ttl'], [IF_DUPLICATE, "if False:"]],
 		["throws an error", ['list(STATE["peers"])', 'list(STATE["neighbours"])']],
 		["never ends", ["if ttl > 0:", "while ttl > 0:"]],
 	]),
 } satisfies Readonly<Record<Language, unknown>>;
 
-/** The code after the step for this rule; null if there is no such step, or the code lacks the lines that it replaces. */
-export function afterStep(code: string, language: Language, rule: number): string | null {
+/** Returns the code after the step for this rule; null if the rule has no step, or the code no longer contains the lines that the step replaces. */
+export function applyStep(code: string, language: Language, rule: number): string | null {
 	const changes = FUNCTIONS[language].passages.flatMap((versions): Change[] => {
 		const index = versions.findIndex((version) => version.rule === String(rule));
 		return index < 1 ? [] : [[versions[index - 1]!.text, versions[index]!.text]];
 	});
-	return changes.length > 0 && changes.every(([from]) => code.includes(from)) ? changed(code, changes) : null;
+	return changes.length > 0 && changes.every(([from]) => code.includes(from)) ? applyChanges(code, changes) : null;
 }
 
 /** The correct function: the last version of each passage. */
@@ -181,9 +187,9 @@ export function solved(language: Language): string {
 /** The correct function with one of the mistakes. */
 export function mistaken(language: Language, mistake: number): string {
 	const [, ...changes] = FUNCTIONS[language].mistakes[mistake]!;
-	return changed(solved(language), changes);
+	return applyChanges(solved(language), changes);
 }
 
-function changed(code: string, changes: readonly Change[]): string {
+function applyChanges(code: string, changes: readonly Change[]): string {
 	return changes.reduce((text, [from, to]) => text.replace(from, () => to), code);
 }

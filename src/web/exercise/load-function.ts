@@ -1,4 +1,4 @@
-// Loads the function `respond` from its source in JavaScript or Python, in a worker.
+// Turns the code that a visitor wrote, in JavaScript or Python, into a callable function `respond`. Runs in a worker. Python is run by MicroPython.
 import type { Respond } from "../../protocol/respond.ts";
 import { type MicroPython, Python } from "../../python/python-respond.ts";
 
@@ -13,27 +13,27 @@ export interface Source {
 	readonly python: PythonFiles | null;
 }
 
-export interface Loaded {
+export interface LoadedFunction {
 	readonly respond: Respond;
-	/** Its name in the stacks of errors. */
+	/** The file name under which it appears in stack traces. */
 	readonly file: string;
 }
 
 /** Loads the code as a module, as Node does, so that the line numbers in errors are right. */
-async function loadModule(code: string): Promise<Loaded> {
-	const address = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
+async function loadModule(code: string): Promise<LoadedFunction> {
+	const url = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
 	try {
-		const module: Readonly<Record<string, unknown>> = await import(/* @vite-ignore */ address);
+		const module: Readonly<Record<string, unknown>> = await import(/* @vite-ignore */ url);
 		const respond = module["default"] ?? module["respond"];
 		if (typeof respond !== "function") throw new Error('there is no function: write "export default function respond(state, message)"');
-		return { respond: respond as Respond, file: address };
+		return { respond: respond as Respond, file: url };
 	} finally {
-		URL.revokeObjectURL(address);
+		URL.revokeObjectURL(url);
 	}
 }
 
-/** Finds the line of this file in the stack of an error; null if the stack does not name it. */
-export function lineIn(stack: string, file: string): number | null {
+/** Returns the first line number in this file that the stack trace mentions; null if there is none. */
+export function lineInStack(stack: string, file: string): number | null {
 	const line = stack.split(`${file}:`)[1]?.match(/^\d+/)?.[0];
 	return line === undefined ? null : Number(line);
 }
@@ -43,8 +43,8 @@ export const PYTHON_FILE = "respond.py";
 const PYTHON_HEAP_BYTES = 16_777_216;
 let python: Python | undefined;
 
-/** Throws the error that the code causes while it is loaded. */
-export async function loadFunction({ code, python: files }: Source): Promise<Loaded> {
+/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. */
+export async function loadFunction({ code, python: files }: Source): Promise<LoadedFunction> {
 	if (files === null) return loadModule(code);
 	python ??= await loadPython(files);
 	return { respond: python.load(code, PYTHON_FILE), file: PYTHON_FILE };

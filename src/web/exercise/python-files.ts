@@ -1,4 +1,4 @@
-// The files with which a worker runs functions in Python. They are loaded when the visitor first uses Python.
+// Loads the MicroPython interpreter, a script and a WebAssembly module, when the visitor first chooses Python. The page passes both on to its workers.
 import type { Language } from "./functions.ts";
 import type { PythonFiles } from "./load-function.ts";
 
@@ -13,14 +13,14 @@ export async function filesFor(language: Language): Promise<PythonFiles | null> 
 	return files;
 }
 
-/** Loads the script micropython.js from beside the page. It contains both files, compressed. */
+/** Loads micropython.js from the page's folder. It defines a global that holds both files, gzipped and in base64 (see vite.config.ts). */
 async function loadFiles(): Promise<PythonFiles> {
 	const element = document.createElement("script");
 	element.src = "micropython.js";
 	await new Promise((resolve, reject) => {
 		element.addEventListener("load", resolve);
 		element.addEventListener("error", () =>
-			reject(new Error("Python needs the file micropython.js, which could not be loaded. `gimps-node page` writes it beside the page")),
+			reject(new Error("Python needs the file micropython.js, which could not be loaded. `gimps-node page` writes it next to the page")),
 		);
 		document.head.append(element);
 	});

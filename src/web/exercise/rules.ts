@@ -1,113 +1,112 @@
-// The rules of the exercise, in the words of the page. The judge's own checks decide whether each holds (src/lab/judge/checks.ts).
+// The rules that the visitor's function has to follow, as the exercise lists them. Each rule groups some checks of the judge, the project's conformance
+// tester (src/lab/judge/checks.ts). This file turns the outcomes of those checks into a verdict for each rule, and into a grade for a class.
 import { type CheckId, CHECKS } from "../../lab/judge/checks.ts";
 import type { Entry } from "../../lab/judge/conversation.ts";
 import type { SimulatedOutcome } from "../../lab/judge/simulated.ts";
 
 interface Rule {
 	readonly text: string;
-	/** The first one that fails gives the reason. */
+	/** The first check that fails provides the explanation. */
 	readonly checks: readonly CheckId[];
 	/** Indexes of the rules that have to hold before this one can be checked. */
-	readonly after: readonly number[];
+	readonly needs?: readonly number[];
 }
 
-/** Indexes of the rules on which others depend. */
-const ANSWERS_PING = 1;
-const FORWARDS = 4;
+const PONG_RULE = 1;
+const FORWARD_RULE = 4;
 
 export const RULES: readonly Rule[] = [
-	{ text: "A peer that sends anything stays on the list.", checks: ["duplicate-counts", "not-too-soon"], after: [] },
+	{ text: "A peer that sends anything stays on the list.", checks: ["duplicate-counts", "not-too-soon"] },
 	{
 		text: "A PING is answered with a PONG.",
 		checks: ["pong", "pong-fields", "pong-each", "closed-link", "evicted-returns", "itself-configured"],
-		after: [],
 	},
 	{
-		text: "A larger prime counts, and its finder gets the credit.",
+		text: "A larger prime is accepted, and its finder is credited.",
 		checks: ["hands-over", "credit", "hand-over-original", "hand-over-originator"],
-		after: [],
 	},
-	{ text: "The finder of a prime becomes a peer.", checks: ["learns", "learned-pinged", "learns-address"], after: [] },
-	{ text: "A PRIME is forwarded to the other peers.", checks: ["forwards", "forward-smaller"], after: [] },
-	{ text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.", checks: ["forward-ttl", "ttl-one", "ttl-zero"], after: [FORWARDS] },
+	{ text: "The finder of a prime becomes a peer.", checks: ["learns", "learned-pinged", "learns-address"] },
+	{ text: "A PRIME is forwarded to the other peers.", checks: ["forwards", "forward-smaller"] },
+	{
+		text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.",
+		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
+		needs: [FORWARD_RULE],
+	},
 	{
 		text: "In the copy only ttl and msg_forwarder change.",
 		checks: ["forward-id", "forward-originator", "forward-forwarder", "forward-address", "forward-fields", "forward-large-id"],
-		after: [FORWARDS],
+		needs: [FORWARD_RULE],
 	},
-	{ text: "No copy goes back to its sender, or to the finder.", checks: ["not-back", "not-to-originator"], after: [FORWARDS] },
+	{ text: "No copy goes back to its sender, or to the finder.", checks: ["not-back", "not-to-originator"], needs: [FORWARD_RULE] },
 	{
-		text: "A message that came before is ignored.",
+		text: "A duplicate message is ignored.",
 		checks: ["once", "once-from-others", "ping-once", "own-back", "same-id", "restart-pong", "restart-gossip"],
-		after: [ANSWERS_PING, FORWARDS],
+		needs: [PONG_RULE, FORWARD_RULE],
 	},
 ];
 
-/** waits: it cannot be checked until another rule holds. */
-type Standing = "holds" | "fails" | "waits";
-
 export interface Verdict {
-	readonly standing: Standing;
+	/** "waits" means that the rule could not be checked yet, usually because it needs another rule. */
+	readonly standing: "holds" | "fails" | "waits";
 	/** Why it fails; "" if it does not. */
 	readonly reason: string;
-	/** The messages that prove it. */
+	/** The first messages of the failed check. */
 	readonly messages: readonly ShownMessage[];
 }
 
-/** One message, with the names that the page gives to the nodes. */
 interface ShownMessage {
 	readonly from: string;
 	readonly to: string;
+	readonly type: string;
 	readonly fields: readonly (readonly [name: string, value: string])[];
 }
 
-const MESSAGES_MAX = 4;
+type Outcomes = ReadonlyMap<CheckId, SimulatedOutcome>;
 
-export function verdictsOf(outcomes: ReadonlyMap<CheckId, SimulatedOutcome>): Verdict[] {
+export const NOT_CHECKED: Verdict = { standing: "waits", reason: "", messages: [] };
+const MAX_SHOWN_MESSAGES = 4;
+/** A field is shown if the reason mentions it. The first three are always shown for a PRIME. */
+const FIELDS = ["data", "ttl", "msg_originator", "msg_id", "msg_forwarder"];
+
+export function verdictsOf(outcomes: Outcomes): Verdict[] {
 	const verdicts: Verdict[] = [];
-	for (const { checks, after } of RULES) {
-		const waits = after.some((index) => verdicts[index]!.standing !== "holds");
-		const failed = waits ? undefined : checks.map((id) => outcomes.get(id)).find((one) => one?.outcome.is === "failed");
-		if (failed?.outcome.is === "failed") verdicts.push(explained(failed.outcome.reason, failed.outcome.conversation, failed.id));
-		else {
-			const holds = !waits && checks.every((id) => outcomes.get(id)?.outcome.is === "passed");
-			verdicts.push({ standing: holds ? "holds" : "waits", reason: "", messages: [] });
-		}
+	for (const { checks, needs = [] } of RULES) {
+		const results = checks.map((id) => outcomes.get(id));
+		const failed = results.find((result) => result?.outcome.is === "failed");
+		if (needs.some((index) => verdicts[index]!.standing !== "holds")) verdicts.push(NOT_CHECKED);
+		else if (failed?.outcome.is === "failed") verdicts.push(explainFailure(failed.outcome.reason, failed.outcome.conversation, failed.id));
+		else verdicts.push(results.every((result) => result?.outcome.is === "passed") ? { ...NOT_CHECKED, standing: "holds" } : NOT_CHECKED);
 	}
 	return verdicts;
 }
 
-/** Describes a failed check. The judge names its peers by their ports, which follow the node's own: the page calls them A, B, C ..., and the node "you". */
-function explained(reason: string, conversation: readonly Entry[], own: number): Verdict {
-	const nameOf = (id: number): string =>
-		id === own ? "you" : id > own && id <= own + 26 ? String.fromCharCode(64 + id - own) : String(id);
-	const named = (text: string): string => text.replaceAll(/\b(?:peer )?(\d{5})\b/g, (_, id: string) => nameOf(Number(id)));
-	// With PRIMEs for the exponent 2 the nodes only introduce each other.
-	const sent = conversation.filter(({ what, text }) => what === "says" && !text.includes('"data":2}')).slice(0, MESSAGES_MAX);
-	const messages = sent.map(({ by, peer, text }): ShownMessage => {
-		const { msg_type, ...message } = JSON.parse(text) as Readonly<Record<string, unknown>>;
-		const always = msg_type === "PRIME" ? ["data", "ttl", "msg_originator"] : [];
-		const shown = ["data", "ttl", "msg_originator", "msg_id", "msg_forwarder"].filter(
-			(name) => always.includes(name) || reason.includes(name),
-		);
-		const fields = shown.map((name) => [name, named(String(message[name]))] as const);
+/** The judge numbers its peers nodeId + 1, nodeId + 2 and so on. The page calls them A, B and so on, and the node under test "you". */
+function explainFailure(reason: string, conversation: readonly Entry[], nodeId: number): Verdict {
+	const nameOf = (id: number): string => (id === nodeId ? "you" : ("ABCDEFGHIJKLMNOPQRSTUVWXYZ"[id - nodeId - 1] ?? String(id)));
+	const replaceIds = (text: string): string => text.replaceAll(/\b(?:peer )?(\d{5})\b/g, (_, id: string) => nameOf(Number(id)));
+	// PRIMEs for the exponent 2 are left out: they only introduce nodes to each other.
+	const entries = conversation.filter(({ what, text }) => what === "says" && !text.includes('"data":2}')).slice(0, MAX_SHOWN_MESSAGES);
+	const messages = entries.map(({ by, peer, text }): ShownMessage => {
+		const message = JSON.parse(text) as Readonly<Record<string, unknown>>;
+		const type = String(message["msg_type"]);
+		const names = FIELDS.filter((name, index) => reason.includes(name) || (type === "PRIME" && index < 3));
 		const [from, to] = by === "node" ? ["you", nameOf(peer)] : [nameOf(peer), "you"];
-		return { from, to, fields: [["msg_type", String(msg_type)], ...fields] };
+		return { from, to, type, fields: names.map((name) => [name, replaceIds(String(message[name]))]) };
 	});
-	return { standing: "fails", reason: named(reason), messages };
+	return { standing: "fails", reason: replaceIds(reason), messages };
 }
 
-/** How far a function is, in the levels of `gimps-node judge`, by which a class compares all programs. */
-export interface Judged {
-	/** The highest level up to which it keeps all rules; 0: not even the first. */
+/** How far a function gets in the levels of `gimps-node judge`, by which a class compares all programs. */
+export interface Grade {
+	/** The highest level up to which it passes all checks; 0 if it fails the first. */
 	readonly level: number;
-	/** The first rule that it breaks; "" if it keeps them all. */
+	/** The first check that it does not pass, as a sentence; "" if it passes all. */
 	readonly next: string;
 }
 
-export function levelOf(outcomes: ReadonlyMap<CheckId, SimulatedOutcome>): Judged {
-	const highest = Math.max(...Object.values(CHECKS).map(({ level }) => level));
-	const broken = [...outcomes].flatMap(([id, { outcome }]) => (outcome.is === "passed" ? [] : CHECKS[id]));
-	const [first] = broken.toSorted((one, other) => one.level - other.level);
-	return { level: first === undefined ? highest : first.level - 1, next: first?.sentence ?? "" };
+export function gradeOf(outcomes: Outcomes): Grade {
+	const notPassed = [...outcomes].flatMap(([id, { outcome }]) => (outcome.is === "passed" ? [] : CHECKS[id]));
+	const [first] = notPassed.toSorted((a, b) => a.level - b.level);
+	if (first !== undefined) return { level: first.level - 1, next: first.sentence };
+	return { level: Math.max(...Object.values(CHECKS).map(({ level }) => level)), next: "" };
 }

@@ -1,4 +1,8 @@
-// Tries the visitor's latest function. If the function does not return, a second run finds out for which message.
+// Runs the visitor's function in the worker whenever it changes, one run at a time, and reports the outcome of the latest version.
+//
+// If the function hangs, the worker is terminated, and cannot say for which message. Reporting every message in advance would be too slow. But the
+// simulation is deterministic, so the function is run a second time, and now the worker reports each message from its last heartbeat on. The last message
+// that it reports is the one at which the function hangs.
 import type { Message } from "../../protocol/respond.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Language } from "./functions.ts";
@@ -6,109 +10,103 @@ import { filesFor } from "./python-files.ts";
 import type { Report, Result } from "./worker.ts";
 
 /** The browser reports a syntax error within this time, if at all. */
-const PROBE_MS = 500;
+const SYNTAX_CHECK_TIMEOUT_MS = 500;
 
 export interface Attempt {
 	readonly code: string;
 	readonly language: Language;
 }
 
-export type Outcome =
-	| Result
-	/** The code cannot be loaded. line: null if the browser does not report it. */
-	| { readonly type: "unreadable"; readonly reason: string; readonly line: number | null }
-	/** message: the one for which the function did not return. */
-	| { readonly type: "endless"; readonly message: Message | null };
+/** Why there is no result. `line` and `message` are null if they could not be determined. */
+export type Failure =
+	| { readonly type: "load-error"; readonly reason: string; readonly line: number | null }
+	| { readonly type: "hang"; readonly message: Message | null };
+
+interface Run {
+	readonly attempt: Attempt;
+	/** In a second run, the number of the call from which the worker reports each message; null in a first run. */
+	readonly traceFrom: number | null;
+	/** How often the function had been called at the last heartbeat. */
+	calls: number;
+	lastMessage: Message | null;
+}
+
+type OutcomeListener = (outcome: Result | Failure, attempt: Attempt) => void;
 
 export class Runner {
-	readonly #onOutcome: (outcome: Outcome, attempt: Attempt) => void;
+	readonly #onOutcome: OutcomeListener;
 	readonly #worker = new FunctionWorker({
-		onReport: (report) => this.#take(report),
-		onEndless: () => this.#findMessage(),
-		onFailure: (message) => this.#end({ type: "unreadable", reason: `this page has failed: ${message}`, line: null }),
+		onReport: (report) => void this.#handleReport(report),
+		onHang: () => this.#handleHang(),
+		onCrash: (reason) => this.#finish({ type: "load-error", reason, line: null }),
 	});
-	#current: Attempt | null = null;
-	#next: Attempt | null = null;
-	/** How often the function was called in the current run. */
-	#calls = 0;
-	/** In a second run: from this call on, the worker announces each message before it calls the function. */
-	#announceFrom: number | null = null;
-	#announced: Message | null = null;
+	#current: Run | null = null;
+	/** A newer version, which waits for the current run to end. */
+	#waiting: Attempt | null = null;
 
-	/** onOutcome is called for the latest attempt only. */
-	constructor(onOutcome: (outcome: Outcome, attempt: Attempt) => void) {
+	constructor(onOutcome: OutcomeListener) {
 		this.#onOutcome = onOutcome;
 	}
 
-	/** Tries this function next. It replaces one that is still waiting. */
 	run(attempt: Attempt): void {
-		this.#next = attempt;
-		if (this.#current === null) void this.#begin(null);
+		if (this.#current === null) void this.#start(attempt, null);
+		else this.#waiting = attempt;
 	}
 
 	close(): void {
-		[this.#current, this.#next] = [null, null];
-		this.#worker.end();
+		this.#current = this.#waiting = null;
+		this.#worker.terminate();
 	}
 
-	async #begin(announceFrom: number | null): Promise<void> {
-		const attempt = (this.#current = this.#next);
-		[this.#next, this.#calls, this.#announceFrom, this.#announced] = [null, 0, announceFrom, null];
-		if (attempt === null) return;
-		const { code, language } = attempt;
+	async #start(attempt: Attempt, traceFrom: number | null): Promise<void> {
+		this.#current = { attempt, traceFrom, calls: 0, lastMessage: null };
+		this.#waiting = null;
 		try {
-			const python = await filesFor(language);
-			if (this.#current === attempt) this.#worker.send({ type: "try", source: { code, python }, announceFrom });
+			const python = await filesFor(attempt.language);
+			if (this.#current?.attempt === attempt) this.#worker.send({ type: "try", source: { code: attempt.code, python }, traceFrom });
 		} catch (error) {
-			this.#end({ type: "unreadable", reason: (error as Error).message, line: null });
+			this.#finish({ type: "load-error", reason: (error as Error).message, line: null });
 		}
 	}
 
-	#take(report: Report): void {
-		if (report.type === "alive") this.#calls = report.calls;
-		else if (report.type === "announced") this.#announced = report.message;
-		else if (report.type === "result") this.#end(report);
-		else if (report.type === "unreadable") {
-			const { reason, isSyntaxError } = report;
-			const line = isSyntaxError ? lineOfSyntaxError(this.#current!.code) : Promise.resolve(report.line);
-			void line.then((found) => this.#end({ type: "unreadable", reason, line: found }));
-		}
+	async #handleReport(report: Report): Promise<void> {
+		const run = this.#current;
+		if (run === null) return;
+		if (report.type === "heartbeat") run.calls = report.calls;
+		else if (report.type === "calling") run.lastMessage = report.message;
+		else if (report.type === "result") this.#finish(report);
+		else if (report.type === "load-error")
+			this.#finish({ ...report, line: report.isSyntaxError ? await findSyntaxErrorLine(run.attempt.code) : report.line });
 	}
 
-	/**
-	 * Runs the function a second time, which announces each message before the function receives it. A simulation in virtual time is repeatable, so the
-	 * function gets stuck at the same message, and that is the last one announced.
-	 */
-	#findMessage(): void {
-		if (this.#announceFrom !== null) return this.#end({ type: "endless", message: this.#announced });
-		const isLatest = this.#next === null;
-		this.#next ??= this.#current;
-		void this.#begin(isLatest ? this.#calls : null);
+	#handleHang(): void {
+		const { attempt, traceFrom, calls, lastMessage } = this.#current!;
+		if (traceFrom === null && this.#waiting === null) void this.#start(attempt, calls);
+		else this.#finish({ type: "hang", message: lastMessage });
 	}
 
-	#end(outcome: Outcome): void {
-		const attempt = this.#current;
-		if (attempt !== null && this.#next === null) this.#onOutcome(outcome, attempt);
-		void this.#begin(null);
+	/** The outcome is dropped if a newer version is waiting. */
+	#finish(outcome: Result | Failure): void {
+		const run = this.#current;
+		this.#current = null;
+		if (this.#waiting !== null) void this.#start(this.#waiting, null);
+		else if (run !== null) this.#onOutcome(outcome, run.attempt);
 	}
 }
 
-/**
- * Loads the code once more as a classic script, because browsers do not report the line of a syntax error in a module. The code does not run, since it cannot
- * be parsed.
- */
-function lineOfSyntaxError(code: string): Promise<number | null> {
-	const script = code.replaceAll(/^export (default )?/gm, (word) => " ".repeat(word.length));
-	const address = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
-	const probe = new Worker(address);
-	return new Promise<number | null>((resolve) => {
-		setTimeout(() => resolve(null), PROBE_MS);
-		probe.addEventListener("error", (event) => {
+/** Browsers do not report the line of a syntax error in a module, so this loads the code once more as a classic script. It cannot run: it does not parse. */
+async function findSyntaxErrorLine(code: string): Promise<number | null> {
+	const script = code.replaceAll(/^export (default )?/gm, "");
+	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+	const worker = new Worker(url);
+	const line = await new Promise<number | null>((resolve) => {
+		setTimeout(() => resolve(null), SYNTAX_CHECK_TIMEOUT_MS);
+		worker.addEventListener("error", (event) => {
 			event.preventDefault();
-			resolve(event.lineno > 0 ? event.lineno : null);
+			resolve(event.lineno || null);
 		});
-	}).finally(() => {
-		probe.terminate();
-		URL.revokeObjectURL(address);
 	});
+	worker.terminate();
+	URL.revokeObjectURL(url);
+	return line;
 }

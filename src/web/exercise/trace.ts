@@ -1,17 +1,18 @@
-// What happened in the network of the exercise, as the worker reports it to the page. Nodes are numbered from 0; times are virtual milliseconds.
+// A Trace records one run of the exercise's network (base-network.ts), so that the page can play it back and summarise it.
+// Nodes are numbered from 0, and times are virtual milliseconds.
 
 /** The id of node 0. */
 export const FIRST_ID = 5_001;
-export const NODES = 12;
+export const NODE_COUNT = 12;
 
 export interface Trace {
 	readonly durationMs: number;
 	/** In the order in which they were sent. */
 	readonly messages: readonly Transmission[];
 	readonly peerChanges: readonly PeerChange[];
-	/** Each time that another prime became the largest one that a node knows, or its finder changed. */
+	/** An entry for each change of a node's largest prime, or of the finder that the node credits with it. */
 	readonly largestPrimes: readonly LargestPrime[];
-	/** When the network was stopped because it sent more messages than any network could carry; null if it was not. */
+	/** When the run was aborted because the nodes sent too many messages; null if it was not. */
 	readonly floodedAt: number | null;
 }
 
@@ -23,8 +24,8 @@ export interface Transmission {
 	readonly type: "PING" | "PONG" | "PRIME";
 	/** The node that created the message: the finder of a PRIME. */
 	readonly originator: number;
-	/** The exponent; 0 for PING and PONG. */
-	readonly prime: number;
+	/** 0 for PING and PONG. */
+	readonly exponent: number;
 }
 
 /** A node added a peer to its list, or removed it. */
@@ -38,14 +39,13 @@ export interface PeerChange {
 export interface LargestPrime {
 	readonly at: number;
 	readonly node: number;
-	readonly prime: number;
+	readonly exponent: number;
 	readonly finder: number;
 }
 
-/** How far one prime travelled. */
+/** How far one prime spread. */
 export interface PrimeSpread {
 	readonly at: number;
-	readonly prime: number;
 	readonly finder: number;
 	/** Nodes that received it, not counting the finder. */
 	readonly reached: number;
@@ -55,10 +55,19 @@ export interface PrimeSpread {
 /** In the order in which the primes were found. */
 export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
 	const primes = messages.filter(({ type }) => type === "PRIME");
-	return [...Map.groupBy(primes, ({ originator, prime }) => `${originator} ${prime}`).values()].map((copies) => {
-		const { sentAt: at, prime, originator: finder } = copies[0]!;
+	return [...Map.groupBy(primes, ({ originator, exponent }) => `${originator} ${exponent}`).values()].map((copies) => {
+		const { sentAt: at, originator: finder } = copies[0]!;
 		const reached = new Set(copies.map(({ to }) => to));
 		reached.delete(finder);
-		return { at, prime, finder, reached: reached.size, messages: copies.length };
+		return { at, finder, reached: reached.size, messages: copies.length };
+	});
+}
+
+/** How many nodes have at least one peer, after each change. */
+export function connectedCounts({ peerChanges }: Trace): { readonly at: number; readonly count: number }[] {
+	const peerCounts = Array.from({ length: NODE_COUNT }, () => 0);
+	return peerChanges.map(({ at, node, isAdded }) => {
+		peerCounts[node]! += isAdded ? 1 : -1;
+		return { at, count: peerCounts.filter((count) => count > 0).length };
 	});
 }

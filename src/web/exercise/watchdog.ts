@@ -1,24 +1,24 @@
-// Notices that a worker no longer reports, because the user's function in it does not return.
+// A watchdog timer for the workers that run a user's function. Each heartbeat restarts it, so it fires only if the function is stuck.
 
-/** A timer that is this late shows that the browser had suspended the page, and its workers with it. */
-const SUSPENDED_MS = 2_000;
+/** If the timer fires this much too late, the browser had suspended the page and its workers, so their silence means nothing. */
+const MAX_LATENESS_MS = 2_000;
 
 export class Watchdog {
-	readonly #onSilence: () => void;
+	readonly #onTimeout: () => void;
 	#timer: ReturnType<typeof setTimeout> | undefined;
 
-	constructor(onSilence: () => void) {
-		this.#onSilence = onSilence;
+	constructor(onTimeout: () => void) {
+		this.#onTimeout = onTimeout;
 	}
 
-	/** The next report is due within this time. Time in which the page is suspended does not count. */
-	expect(withinMs: number): void {
+	/** The timeout starts again if the page was suspended in the meantime. */
+	restart(timeoutMs: number): void {
 		this.stop();
-		const due = Date.now() + withinMs;
+		const due = Date.now() + timeoutMs;
 		this.#timer = setTimeout(() => {
-			if (Date.now() - due > SUSPENDED_MS) this.expect(withinMs);
-			else this.#onSilence();
-		}, withinMs);
+			if (Date.now() - due > MAX_LATENESS_MS) this.restart(timeoutMs);
+			else this.#onTimeout();
+		}, timeoutMs);
 	}
 
 	stop(): void {

@@ -1,135 +1,133 @@
-// The thread in which the visitor's function runs. The page ends it if the function does not return (function-worker.ts).
-// It tries the function in a network and against the judge's checks, and simulates the network in which the visitor tries to stop a rumour.
+// The Web Worker in which the visitor's function `respond` runs, so that the page can terminate it if the function hangs (function-worker.ts).
+// It has two jobs. For the exercise ("try") it runs the function in a small network and through the checks of the judge, the project's conformance tester.
+// For the gossip view (the other commands) it simulates the network in which the visitor tries to stop a rumour.
 import { answering } from "../../lab/judge/levels/messages.ts";
 import { evicting, learning, meetingItself, returning } from "../../lab/judge/levels/peers.ts";
 import { gossiping, handingOver } from "../../lab/judge/levels/primes.ts";
 import { judgeFunction } from "../../lab/judge/simulated.ts";
 import type { Message, Respond } from "../../protocol/respond.ts";
 import { actionsOf, explained } from "../../protocol/valid-actions.ts";
-import { playNetwork } from "./base-network.ts";
-import { lineIn, type Loaded, loadFunction, PYTHON_FILE, type Source } from "./load-function.ts";
-import { type Judged, levelOf, type Verdict, verdictsOf } from "./rules.ts";
+import { simulateNetwork } from "./base-network.ts";
+import { type LoadedFunction, lineInStack, loadFunction, PYTHON_FILE, type Source } from "./load-function.ts";
+import { type Grade, gradeOf, type Verdict, verdictsOf } from "./rules.ts";
 import { type ClusterEvent, RumourNetwork, type Settings } from "./rumour-network.ts";
 import type { Trace } from "./trace.ts";
 
-export type Order =
-	| {
-			readonly type: "try";
-			readonly source: Source;
-			/** From this call of the function on, each message is announced first; null: none is. */
-			readonly announceFrom: number | null;
-	  }
-	/** Starts the network for rumours. source: the function of all nodes; null: this program's own. */
+export type Command =
+	/** From call number `traceFrom` on, the worker reports each message before it passes it to the function. */
+	| { readonly type: "try"; readonly source: Source; readonly traceFrom: number | null }
+	/** Starts the network for rumours. Without a source its nodes use the built-in function. */
 	| { readonly type: "start"; readonly settings: Settings; readonly source: Source | null }
 	| { readonly type: "cut"; readonly links: readonly string[] }
 	| { readonly type: "rumour"; readonly node: number };
 
-/** What the function threw, or why its actions are invalid. */
-export interface Fault {
+/** The function threw, or returned invalid actions. Errors in the same line and for the same type of message are counted as one. */
+export interface FunctionError {
 	readonly reason: string;
 	readonly line: number | null;
-	readonly message: Message;
-	times: number;
+	readonly messageType: string;
+	count: number;
 }
 
 export interface Result {
 	readonly type: "result";
 	readonly trace: Trace;
 	readonly verdicts: readonly Verdict[];
-	readonly judged: Judged;
-	readonly faults: readonly Fault[];
+	readonly grade: Grade;
+	readonly errors: readonly FunctionError[];
 }
 
 export type Report =
 	| Result
-	/** The function still returns; it was called this many times. */
-	| { readonly type: "alive"; readonly calls: number }
-	| { readonly type: "announced"; readonly message: Message }
-	/** isSyntaxError: in JavaScript, whose engine does not tell this worker the line. */
-	| { readonly type: "unreadable"; readonly reason: string; readonly line: number | null; readonly isSyntaxError: boolean }
-	/** What happened in the network for rumours, and the faults of the function since the last report. */
-	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly faults: readonly Fault[] };
+	| { readonly type: "heartbeat"; readonly calls: number }
+	| { readonly type: "calling"; readonly message: Message }
+	/** For a syntax error in JavaScript the line is unknown here; the page has another way to find it. */
+	| { readonly type: "load-error"; readonly reason: string; readonly line: number | null; readonly isSyntaxError: boolean }
+	/** What has happened in the network for rumours since the last report. */
+	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly errors: readonly FunctionError[] };
 
-const ALIVE_EVERY_MS = 100;
+const HEARTBEAT_INTERVAL_MS = 100;
 /** Reading the clock costs more than most functions do. */
-const CALLS_PER_LOOK = 32;
-/** The trials whose outcome depends on the function. */
+const CALLS_PER_CLOCK_READ = 32;
+/** The judge's scenarios whose outcome depends on the function. */
 const TRIALS = [answering, evicting, learning, returning, meetingItself, gossiping, handingOver];
-/** A correct function is called at most 50 times for each link, while a rumour travels or cut-off nodes reconnect. */
-const FLOOD_PER_LINK = 100;
+/** For one command, a correct function is called at most half this often. */
+const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);
+/** How often the function has been called for the current command. */
 let calls = 0;
-let reportedAt = 0;
+let lastHeartbeatAt = 0;
 let rumourNetwork: RumourNetwork | undefined;
 
-/** Orders are performed one after another. An error here is a bug of this page, and would go unnoticed as a rejected promise. */
+// Commands run one after another. An error here is a bug in this page, so it is raised as the worker's "error" event.
 let queue = Promise.resolve();
-addEventListener("message", ({ data }: MessageEvent<Order>) => {
-	queue = queue.then(() => perform(data)).catch((error: unknown) => void setTimeout(() => reportError(error)));
+addEventListener("message", ({ data }: MessageEvent<Command>) => {
+	queue = queue.then(() => execute(data)).catch((error: unknown) => void setTimeout(() => reportError(error)));
 });
 
-async function perform(order: Order): Promise<void> {
+async function execute(command: Command): Promise<void> {
 	calls = 0;
-	reportAlive();
-	if (order.type === "cut") return rumourNetwork?.cut(order.links);
-	if (order.type === "rumour") return rumourNetwork?.startRumour(order.node);
-	let loaded: Loaded | null;
+	lastHeartbeatAt = 0;
+	sendHeartbeatIfDue();
+	if (command.type === "cut") return rumourNetwork?.cut(command.links);
+	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
+	let loaded: LoadedFunction | null;
 	try {
-		loaded = order.source === null ? null : await loadFunction(order.source);
+		loaded = command.source && (await loadFunction(command.source));
 	} catch (error) {
 		const { message: reason, stack = "" } = error as Error;
-		return report({ type: "unreadable", reason, line: lineIn(stack, PYTHON_FILE), isSyntaxError: error instanceof SyntaxError });
+		return report({ type: "load-error", reason, line: lineInStack(stack, PYTHON_FILE), isSyntaxError: error instanceof SyntaxError });
 	}
-	if (order.type === "try") await tryFunction(loaded!, order.announceFrom);
-	else startRumourNetwork(loaded, order.settings);
+	if (command.type === "try") await tryFunction(loaded!, command.traceFrom);
+	else startRumourNetwork(loaded, command.settings);
 }
 
-function reportAlive(): void {
-	reportedAt = Date.now();
-	report({ type: "alive", calls });
+function sendHeartbeatIfDue(): void {
+	if (Date.now() - lastHeartbeatAt <= HEARTBEAT_INTERVAL_MS) return;
+	lastHeartbeatAt = Date.now();
+	report({ type: "heartbeat", calls });
 }
 
-async function tryFunction(loaded: Loaded, announceFrom: number | null): Promise<void> {
-	const { respond, faults } = guarded(loaded, (message) => {
-		if (announceFrom !== null && calls >= announceFrom) report({ type: "announced", message });
+async function tryFunction(loaded: LoadedFunction, traceFrom: number | null): Promise<void> {
+	const { respond, errors } = catchErrors(loaded, (message) => {
+		if (traceFrom !== null && calls >= traceFrom) report({ type: "calling", message });
 	});
-	const trace = playNetwork(respond);
+	const trace = simulateNetwork(respond);
 	const outcomes = await judgeFunction(respond, TRIALS);
-	report({ type: "result", trace, verdicts: verdictsOf(outcomes), judged: levelOf(outcomes), faults });
+	report({ type: "result", trace, verdicts: verdictsOf(outcomes), grade: gradeOf(outcomes), errors });
 }
 
-function startRumourNetwork(loaded: Loaded | null, settings: Settings): void {
-	const guard =
-		loaded &&
-		guarded(loaded, () => {
-			if (calls > FLOOD_PER_LINK * settings.nodes * settings.links)
-				throw new Error("it sends too many copies: does it ignore messages that came before?");
-		});
+function startRumourNetwork(loaded: LoadedFunction | null, settings: Settings): void {
+	const stopFlood = (): void => {
+		if (calls > MAX_CALLS_PER_LINK * settings.nodes * settings.links)
+			throw new Error("it sends too many copies: does it ignore duplicates?");
+	};
+	const wrapped = loaded && catchErrors(loaded, stopFlood);
 	rumourNetwork = new RumourNetwork(settings, {
-		respond: guard?.respond,
-		report: (events) => report({ type: "events", events, faults: guard?.faults.splice(0) ?? [] }),
-		onStep: () => Date.now() - reportedAt > ALIVE_EVERY_MS && reportAlive(),
+		respond: wrapped?.respond,
+		report: (events) => report({ type: "events", events, errors: wrapped?.errors.splice(0) ?? [] }),
+		onStep: sendHeartbeatIfDue,
 	});
 	rumourNetwork.start();
 }
 
-/** Makes the function safe to call: a message on which it fails stays unanswered. before: called before each call of the function. */
-function guarded({ respond, file }: Loaded, before: (message: Message) => void) {
-	const faults: Fault[] = [];
-	const guardedRespond: Respond = (state, message) => {
+/** Wraps the function so that it never throws: its errors are collected, and the message stays unanswered. The wrapper also sends the heartbeats. */
+function catchErrors(loaded: LoadedFunction, beforeCall: (message: Message) => void) {
+	const errors: FunctionError[] = [];
+	const respond: Respond = (state, message) => {
 		try {
-			before(message);
-			if (++calls % CALLS_PER_LOOK === 0 && Date.now() - reportedAt > ALIVE_EVERY_MS) reportAlive();
-			return actionsOf(respond, state, message);
+			beforeCall(message);
+			if (++calls % CALLS_PER_CLOCK_READ === 0) sendHeartbeatIfDue();
+			return actionsOf(loaded.respond, state, message);
 		} catch (error) {
 			const { message: reason = String(error), stack = "" } = error instanceof Error ? error : {};
-			const line = lineIn(stack, file);
-			const known = faults.find((fault) => fault.line === line && fault.message.msg_type === message.msg_type);
-			if (known === undefined) faults.push({ reason: explained(reason), line, message, times: 1 });
-			else known.times++;
+			const line = lineInStack(stack, loaded.file);
+			const known = errors.find((other) => other.line === line && other.messageType === message.msg_type);
+			if (known === undefined) errors.push({ reason: explained(reason), line, messageType: message.msg_type, count: 1 });
+			else known.count++;
 			return [];
 		}
 	};
-	return { respond: guardedRespond, faults };
+	return { respond, errors };
 }

@@ -1,68 +1,69 @@
-// The page for visitors: whoever opens it has a node of the network in their browser. ?name=NAME joins at once; otherwise the page asks for the name.
-// In a class the visitor writes the function by which the node answers.
+// The entry point of the visitors' page, which turns a browser into a node of the network. It asks for a name, unless the URL has ?name=NAME. It then
+// shows the phone view (phone.tsx) or, in a class, the exercise in which students write their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { askServer, BrowserNode } from "./browser-node.ts";
+import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
 import { Phone } from "./phone.tsx";
 import "../style/frame.css";
 import "./join.css";
 
-const NAME_CHARACTERS = 24;
-/** The latest of the features that a node uses. */
+const MAX_NAME_LENGTH = 24;
+/** Promise.withResolvers is the newest browser feature that a node needs. */
 const IS_TOO_OLD = !("withResolvers" in Promise);
-const TOO_OLD = "This browser is too old to be a node. It needs Safari 17.4, Chrome 119, Firefox 121 or newer.";
+const TOO_OLD_MESSAGE = "This browser is too old to run a node. It needs Safari 17.4, Chrome 119, Firefox 121 or newer.";
+const nameFromUrl = new URLSearchParams(location.search).get("name")?.trim().slice(0, MAX_NAME_LENGTH) ?? "";
 
 function App() {
-	const [given] = useState(() => new URLSearchParams(location.search).get("name")?.trim().slice(0, NAME_CHARACTERS) ?? "");
-	const [trouble, setTrouble] = useState(IS_TOO_OLD ? TOO_OLD : "");
-	const [isJoining, setJoining] = useState(given !== "" && !IS_TOO_OLD);
-	const [joined, setJoined] = useState<ComponentChild>(null);
+	const [error, setError] = useState(IS_TOO_OLD ? TOO_OLD_MESSAGE : "");
+	const [isJoining, setJoining] = useState(nameFromUrl !== "" && !IS_TOO_OLD);
+	const [joinedView, setJoinedView] = useState<ComponentChild>(null);
 	const join = async (name: string): Promise<void> => {
-		setTrouble("");
+		setError("");
 		setJoining(true);
 		try {
-			const server = await askServer();
-			if (server.network.is_class) {
+			const [network, kernel] = await Promise.all([fetchNetworkInfo(), fetch("kernel.wasm").then((response) => response.arrayBuffer())]);
+			if (network.is_class) {
 				const { Student } = await import("./student.tsx");
-				setJoined(<Student name={name} kernel={server.kernel} />);
-			} else setJoined(<Phone node={new BrowserNode(name, server)} />);
+				setJoinedView(<Student name={name} kernel={kernel} />);
+			} else setJoinedView(<Phone node={new BrowserNode(name, network, kernel)} />);
 		} catch {
-			setTrouble("The network does not answer. Is this device in the same network as before? Try again.");
+			setError("The server is not responding. Check that this device is still on the same network, and try again.");
 			setJoining(false);
 		}
 	};
-	useEffect(() => void (isJoining && join(given)), []);
-	return joined ?? <Welcome {...{ given, isJoining, trouble }} onJoin={(name) => void join(name)} />;
+	useEffect(() => {
+		if (isJoining) void join(nameFromUrl);
+	}, []);
+	return joinedView ?? <Welcome isJoining={isJoining} error={error} onJoin={(name) => void join(name)} />;
 }
 
 interface WelcomeProps {
-	readonly given: string;
 	readonly isJoining: boolean;
-	readonly trouble: string;
+	readonly error: string;
 	readonly onJoin: (name: string) => void;
 }
 
-function Welcome({ given, isJoining, trouble, onJoin }: WelcomeProps) {
-	const [name, setName] = useState(given);
+function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
+	const [name, setName] = useState(nameFromUrl);
 	const submit = (event: Event): void => {
 		event.preventDefault();
-		const wanted = name.trim();
+		const trimmedName = name.trim();
 		// After a reload the node has the same name.
-		history.replaceState(null, "", `?${new URLSearchParams({ name: wanted }).toString()}`);
-		onJoin(wanted);
+		history.replaceState(null, "", `?${new URLSearchParams({ name: trimmedName }).toString()}`);
+		onJoin(trimmedName);
 	};
 	return (
 		<main class="welcome">
 			<h1>Search for primes, together</h1>
-			<p class="caption">This device becomes a node of a network that nobody runs. Nothing is installed.</p>
+			<p class="caption">This device becomes a node of a peer-to-peer network. There is nothing to install.</p>
 			<form onSubmit={submit}>
 				<label>
-					Your name, for the others
+					Your name, as others will see it
 					<input
 						name="name"
 						required
-						maxLength={NAME_CHARACTERS}
-						autocomplete="given-name"
+						maxLength={MAX_NAME_LENGTH}
+						autocomplete="nameFromUrl-name"
 						value={name}
 						onInput={({ currentTarget }) => setName(currentTarget.value)}
 					/>
@@ -71,8 +72,8 @@ function Welcome({ given, isJoining, trouble, onJoin }: WelcomeProps) {
 					{isJoining ? "Joining ..." : "Join"}
 				</button>
 			</form>
-			<p class="fault" role="alert">
-				{trouble}
+			<p class="bad" role="alert">
+				{error}
 			</p>
 		</main>
 	);

@@ -1,71 +1,67 @@
-// The picture of a visitor's network: their own node in the middle, its neighbours around it, and further out the nodes that it reaches only through them.
+// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out the nodes that it reaches only indirectly.
 import { shortened } from "../words.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
-const [WIDTH, HEIGHT] = [360, 270];
-const [MIDDLE_X, MIDDLE_Y] = [WIDTH / 2, HEIGHT / 2 - 6];
+const WIDTH = 360;
+const HEIGHT = 270;
+const CENTRE_X = WIDTH / 2;
+const CENTRE_Y = HEIGHT / 2 - 6;
 const OWN_RADIUS = 42;
 /** More would cover each other on a phone. */
-const OTHERS_MAX = 12;
-const NAME_CHARACTERS = 12;
+const MAX_DISTANT_NODES = 12;
+const MAX_NAME_LENGTH = 12;
 
-interface Point {
-	readonly id: number;
-	readonly x: number;
-	readonly y: number;
-}
-
-/** Places the nodes evenly on an ellipse. turn: the part of a place by which all are shifted. */
-function around(ids: readonly number[], [radiusX, radiusY]: readonly [number, number], turn: number): Point[] {
+/** Spaces the nodes evenly on an ellipse, clockwise from the top. `offset` rotates them by this fraction of the space between two. */
+function placeOnEllipse(ids: readonly number[], radiusX: number, radiusY: number, offset: number) {
 	return ids.map((id, index) => {
-		const angle = (2 * Math.PI * (index + turn)) / ids.length - Math.PI / 2;
-		return { id, x: MIDDLE_X + radiusX * Math.cos(angle), y: MIDDLE_Y + radiusY * Math.sin(angle) };
+		const angle = (2 * Math.PI * (index + offset)) / ids.length - Math.PI / 2;
+		return { id, x: CENTRE_X + radiusX * Math.cos(angle), y: CENTRE_Y + radiusY * Math.sin(angle) };
 	});
 }
 
 interface NeighboursProps {
 	readonly node: BrowserNode;
-	/** The nodes that are known to have it are coloured; null if there is none now. */
+	/** The nodes that are known to have this broadcast are highlighted. */
 	readonly broadcast: PassingBroadcast | null;
 }
 
 export function Neighbours({ node, broadcast }: NeighboursProps) {
-	const peers = node.status.peers.toSorted((one, other) => one - other);
-	const near = around(peers, [92, 84], 0.5);
-	const others = node.others.slice(0, OTHERS_MAX);
-	// None is exactly at the bottom, where a neighbour can be.
-	const far = around(others, [152, 112], others.length % 2 === 0 ? 0.5 : 0);
+	const peers = node.status.peers.toSorted((a, b) => a - b);
+	const innerPoints = placeOnEllipse(peers, 92, 84, 0.5);
+	const distant = node.distantNodes.slice(0, MAX_DISTANT_NODES);
+	// The offset keeps the spot at the bottom free for a neighbour's name.
+	const outerPoints = placeOnEllipse(distant, 152, 112, distant.length % 2 === 0 ? 0.5 : 0);
 	const isInformed = (id: number): boolean => broadcast !== null && (broadcast.from === id || broadcast.sentTo.includes(id));
-	const label = near.length === 0 ? "no neighbours yet" : `connected to ${near.map(({ id }) => node.nameOf(id)).join(", ")}`;
+	const label = innerPoints.length === 0 ? "no neighbours yet" : `connected to ${innerPoints.map(({ id }) => node.nameOf(id)).join(", ")}`;
 	return (
 		<svg class="neighbours" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={`Your node, ${label}`}>
-			{near.map(({ id, x, y }) => (
-				<line key={id} class={isInformed(id) ? "informed" : undefined} x1={MIDDLE_X} y1={MIDDLE_Y} x2={x} y2={y} />
+			{innerPoints.map(({ id, x, y }) => (
+				<line key={id} class={isInformed(id) ? "informed" : undefined} x1={CENTRE_X} y1={CENTRE_Y} x2={x} y2={y} />
 			))}
-			{far.map(({ id, x, y }) => (
+			{outerPoints.map(({ id, x, y }) => (
 				<g key={id} class="far">
 					<circle cx={x} cy={y} r="5" />
-					<text x={x} y={y < MIDDLE_Y ? y - 9 : y + 17}>
-						{shortened(node.nameOf(id), NAME_CHARACTERS)}
+					<text x={x} y={y < CENTRE_Y ? y - 9 : y + 17}>
+						{shortened(node.nameOf(id), MAX_NAME_LENGTH)}
 					</text>
 				</g>
 			))}
-			{near.map(({ id, x, y }) => (
+			{innerPoints.map(({ id, x, y }) => (
 				<g key={id} class={isInformed(id) ? "informed" : undefined}>
 					<circle cx={x} cy={y} r="12" />
-					{/* Away from the line to the middle. */}
-					<text x={x} y={y < MIDDLE_Y ? y - 18 : y + 27}>
-						{shortened(node.nameOf(id), NAME_CHARACTERS)}
+					{/* The name goes on the side that faces away from the centre. */}
+					<text x={x} y={y < CENTRE_Y ? y - 18 : y + 27}>
+						{shortened(node.nameOf(id), MAX_NAME_LENGTH)}
 					</text>
 				</g>
 			))}
 			<g class={broadcast === null ? "own" : "own informed"}>
-				<circle cx={MIDDLE_X} cy={MIDDLE_Y} r={OWN_RADIUS} />
-				<text x={MIDDLE_X} y={MIDDLE_Y + 1}>
-					{shortened(node.name, NAME_CHARACTERS)}
+				<circle cx={CENTRE_X} cy={CENTRE_Y} r={OWN_RADIUS} />
+				<text x={CENTRE_X} y={CENTRE_Y + 1}>
+					{shortened(node.name, MAX_NAME_LENGTH)}
 				</text>
-				<text class="you" x={MIDDLE_X} y={MIDDLE_Y + 17}>
+				<text class="you" x={CENTRE_X} y={CENTRE_Y + 17}>
 					you
 				</text>
 			</g>

@@ -1,6 +1,24 @@
-// What both kinds of nodes in a browser run on: the clock, and a worker that runs the tests.
+// What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a clock, a second worker with the engine that runs the
+// primality tests, and the functions that pass inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
-import type { Clock } from "../../node/driver.ts";
+import { startNode } from "../../node/create-core.ts";
+import type { Clock, Driver } from "../../node/driver.ts";
+import type { Input } from "../../node/events.ts";
+
+/** The longest delay that setTimeout() supports. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+let timer: ReturnType<typeof setTimeout> | undefined;
+let driver: Driver | undefined;
+
+export const clock: Clock = {
+	now: () => performance.timeOrigin + performance.now(),
+	setTimer: (time, onTimer) => {
+		clearTimeout(timer);
+		const delayMs = time - clock.now();
+		if (delayMs <= MAX_TIMEOUT_MS) timer = setTimeout(onTimer, Math.max(0, delayMs));
+	},
+	after: (delayMs, callback) => void setTimeout(callback, delayMs),
+};
 
 export const engine = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });
 engine.addEventListener("error", ({ message }) => reportError(new Error(message)));
@@ -9,16 +27,26 @@ export function sendToEngine(message: ToEngine): void {
 	engine.postMessage(message, []);
 }
 
-/** The longest time that setTimeout() can wait. */
-const LONGEST_MS = 2 ** 31 - 1;
-let timer: ReturnType<typeof setTimeout> | undefined;
+/** Starts the node of this worker, and returns its core. */
+export function startBrowserNode(...args: Parameters<typeof startNode>) {
+	const node = startNode(...args);
+	driver = node.driver;
+	return node.core;
+}
 
-export const clock: Clock = {
-	now: () => performance.timeOrigin + performance.now(),
-	setTimer: (time, wake) => {
-		clearTimeout(timer);
-		const forMs = time - clock.now();
-		if (forMs <= LONGEST_MS) timer = setTimeout(wake, Math.max(0, forMs));
-	},
-	after: (forMs, call) => void setTimeout(call, forMs),
+export function feed(input: Input): void {
+	driver?.feed(input);
+}
+
+/** For handlers of the node's outputs: the node must finish one input before it gets the next. */
+export function feedLater(input: Input): void {
+	setTimeout(() => feed(input));
+}
+
+/** A browser has no back-pressure, rate limits or bans for its links, so these outputs need no real handling. */
+export const UNUSED_LINK_HANDLERS = {
+	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),
+	trust: () => {},
+	credit: () => {},
+	ban: () => {},
 };

@@ -1,5 +1,5 @@
-// Ed25519 in pure JavaScript: over plain http, as in a school's network, browsers offer no cryptography of their own. Keys, texts and signatures have
-// the same form as those of storage/identity.ts.
+// Ed25519 signatures and SHA-256 hashes for a node in a browser. They are computed in JavaScript, because browsers do not offer Web Crypto over plain
+// HTTP, as on a school's network. Keys, hashes and signatures are in base64url, like the daemon's (src/storage/signatures.ts).
 import { getPublicKey, hashes, sign, verify } from "@noble/ed25519";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
 
@@ -8,29 +8,25 @@ hashes.sha512 = sha512;
 const SEED_BYTES = 32;
 const utf8 = new TextEncoder();
 
-interface BrowserIdentity {
-	readonly publicKey: string;
-	sign(text: string): string;
-}
-
 export function newSeed(): Uint8Array {
 	return crypto.getRandomValues(new Uint8Array(SEED_BYTES));
 }
 
-export function identityOf(seed: Uint8Array): BrowserIdentity {
-	return { publicKey: toBase64Url(getPublicKey(seed)), sign: (text) => toBase64Url(sign(utf8.encode(text), seed)) };
+export function identityOf(seed: Uint8Array) {
+	return { publicKey: toBase64Url(getPublicKey(seed)), sign: (text: string) => toBase64Url(sign(utf8.encode(text), seed)) };
 }
 
-/** SHA-256 of the text's UTF-8. */
 export function hashText(text: string): string {
 	return toBase64Url(sha256(utf8.encode(text)));
 }
 
-/** False for anything malformed, including a second spelling of the same bytes. */
+/** Returns false for anything malformed, including non-canonical base64url. */
 export function verifyText(publicKey: string, text: string, signature: string): boolean {
 	try {
-		const [key, signed] = [fromBase64Url(publicKey), fromBase64Url(signature)];
-		return toBase64Url(key) === publicKey && toBase64Url(signed) === signature && verify(signed, utf8.encode(text), key);
+		const keyBytes = fromBase64Url(publicKey);
+		const signatureBytes = fromBase64Url(signature);
+		const isCanonical = toBase64Url(keyBytes) === publicKey && toBase64Url(signatureBytes) === signature;
+		return isCanonical && verify(signatureBytes, utf8.encode(text), keyBytes);
 	} catch {
 		return false;
 	}

@@ -1,129 +1,127 @@
-// What a node in a browser keeps between visits: its key, the nodes' signed logs ("journals"), the primes that it accepted, and its unfinished test.
-// Everything is in memory while the page is open, and in IndexedDB for the next visit. Without IndexedDB, as in a private window, each visit starts with an empty database.
+// The database of a visitor's node: its key, its unfinished test, the primes that it accepted, and the journals. A journal is the signed append-only log in
+// which one key publishes its results, as a numbered series of batches. The journals are held in memory while the page is open, and everything is written
+// to IndexedDB for the next visit. Without IndexedDB, as in some private windows, each visit starts empty.
+//
+// IndexedDB has two object stores. "pages" holds the batches by [key, seq]; stored data calls a batch a page. "values" holds everything else by name.
 import type { Records } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
-import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
-import type { PackedRecords } from "../../search/knowledge/table.ts";
-import { MAX_BATCHES_PER_MESSAGE, FULL_RESULT_BYTES } from "../../search/limits.ts";
-import { byteLength, type HashedBatch, type Batch, recordsOf, batchText } from "../../search/batch.ts";
-import { findersIn, packed } from "../../search/record.ts";
-import type { Want } from "../../search/payloads.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
+import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
+import type { PackedRecords } from "../../search/knowledge/table.ts";
+import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
+import type { Want } from "../../search/payloads.ts";
+import { findersIn, packed } from "../../search/record.ts";
+import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
 
-/** Everything that keep() stores except for the pages of the journals, of which there are many. It is stored as one value. */
+/** The node's state apart from the journals. It is small, so it is stored as the single value "notes". */
 interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery" | "forks"> {
 	readonly forks: readonly { readonly key: string; readonly pages: Fork["batches"] }[];
 	readonly primes: readonly AcceptedPrime[];
 }
 
-/** In IndexedDB, a batch is called a page. */
 interface StoredBatch {
 	readonly page: Batch;
 	readonly hash: string;
 }
 
-const DATABASE = "gimps-node";
-const EMPTY: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [], unwritten: [] };
-
 export class BrowserStorage {
-	readonly #database: IDBDatabase | null;
+	#database: IDBDatabase | null = null;
+	/** The batches of each journal, by key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
-	#notes: Notes = EMPTY;
-
-	private constructor(database: IDBDatabase | null) {
-		this.#database = database;
-	}
+	#notes: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [], unwritten: [] };
 
 	static async open(): Promise<BrowserStorage> {
-		const database = await openDatabase().catch(() => null);
-		const storage = new BrowserStorage(database);
-		if (database === null) return storage;
-		const batches: StoredBatch[] = await answerOf(database.transaction("pages").objectStore("pages").getAll());
-		for (const { page, hash } of batches) storage.#add({ batch: page, hash });
-		storage.#notes = { ...EMPTY, ...((await storage.read("notes")) as Partial<Notes> | undefined) };
+		const storage = new BrowserStorage();
+		storage.#database = await openDatabase().catch(() => null);
+		if (storage.#database === null) return storage;
+		// IndexedDB returns the batches sorted by [key, seq], as #append() needs them.
+		const batches: StoredBatch[] = await resultOf(storage.#database.transaction("pages").objectStore("pages").getAll());
+		for (const { page, hash } of batches) storage.#append({ batch: page, hash });
+		storage.#notes = { ...storage.#notes, ...(await storage.get<Partial<Notes>>("notes")) };
 		return storage;
 	}
 
-	/** Reads a single value, such as the node's key. Undefined if there is none. */
-	async read(name: string): Promise<unknown> {
+	async get<Value>(name: string): Promise<Value | undefined> {
 		if (this.#database === null) return undefined;
-		return answerOf(this.#database.transaction("values").objectStore("values").get(name));
+		return resultOf<Value | undefined>(this.#database.transaction("values").objectStore("values").get(name));
 	}
 
-	/** undefined deletes it. Resolves when the value would survive the end of the browser. */
-	async write(name: string, value: unknown): Promise<void> {
+	/** Resolves when the value is committed. */
+	async set(name: string, value: unknown): Promise<void> {
 		if (this.#database === null) return;
 		const transaction = this.#database.transaction("values", "readwrite");
-		if (value === undefined) transaction.objectStore("values").delete(name);
-		else transaction.objectStore("values").put(value, name);
-		await endOf(transaction);
+		transaction.objectStore("values").put(value, name);
+		await committed(transaction);
 	}
 
-	remembered(): RestoredCore {
+	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */
+	restoreState(): RestoredCore {
 		const { primes, ...search } = this.#notes;
-		const journals = [...this.#journals.values()].map((batches) => {
-			const { batch, hash } = batches.at(-1)!;
-			return { key: batch.key, seq: batch.seq, hash, bytes: batches.reduce((sum, one) => sum + byteLength(batchText(one.batch)), 0) };
+		const journals = [...this.#journals].map(([key, batches]) => {
+			const bytes = batches.reduce((sum, { batch }) => sum + byteLength(batchText(batch)), 0);
+			return { key, seq: batches.length, hash: batches.at(-1)!.hash, bytes };
 		});
 		const forks = search.forks.map(({ key, pages }) => ({ key, batches: pages }));
 		return { node: { primes, peers: [] }, search: { ...search, forks, journals, needsRecovery: false } };
 	}
 
-	/** The records of the journals, in the order in which remembered() lists them. */
-	records(): PackedRecords {
+	/** Returns the results in all journals, as six numbers each. A journal is identified by its index in the list that restoreState() returns. */
+	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
-		for (const [place, batches] of [...this.#journals.values()].entries())
+		for (const [journalIndex, batches] of [...this.#journals.values()].entries())
 			for (const { batch } of batches) {
-				for (const found of batch.records.flatMap((wire) => findersIn(wire) ?? [])) finders.push({ ...found, key: place });
+				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...finder, key: journalIndex });
 				for (const record of recordsOf(batch)) {
 					const { kind, high, low, shift } = packed(record);
-					rows.push(place, record.exponent, kind, high, low, shift);
+					rows.push(journalIndex, record.exponent, kind, high, low, shift);
 				}
 			}
 		return { rows: Uint32Array.from(rows), finders };
 	}
 
-	/** Resolves when the records would survive the end of the browser. */
-	async keep({ dropKeys = [], batches = [], forks = [], lease, standing, primes, unwritten }: Records): Promise<void> {
+	/** Applies a change of the node's state in one transaction. Resolves when it is committed. */
+	async store(change: Records): Promise<void> {
+		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
 		for (const key of dropKeys) this.#journals.delete(key);
-		const added = batches.filter((hashed) => this.#add(hashed));
+		const added = batches.filter((batch) => this.#append(batch));
 		const notes = this.#notes;
-		const replaced = new Set(primes?.map(({ exponent }) => exponent));
 		this.#notes = {
+			...notes,
+			// The lists of trusted keys (`known`) and rejected keys (`wrong`), if they have changed.
+			...change.standing,
 			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
-			lease: lease ?? notes.lease,
-			...(standing ?? { known: notes.known, wrong: notes.wrong }),
-			primes: [...notes.primes.filter(({ exponent }) => !replaced.has(exponent)), ...(primes ?? [])],
-			unwritten: unwritten ?? notes.unwritten,
+			lease: change.lease ?? notes.lease,
+			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
+			unwritten: change.unwritten ?? notes.unwritten,
 		};
 		if (this.#database === null) return;
 		const transaction = this.#database.transaction(["pages", "values"], "readwrite");
-		const stored = transaction.objectStore("pages");
-		for (const key of dropKeys) stored.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
-		for (const { batch, hash } of added) stored.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
+		const batchStore = transaction.objectStore("pages");
+		for (const key of dropKeys) batchStore.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
+		for (const { batch, hash } of added) batchStore.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
 		transaction.objectStore("values").put(this.#notes, "notes");
-		await endOf(transaction);
+		await committed(transaction);
 	}
 
-	/** As many of the wanted pages as one answer holds. */
-	batches(wants: readonly Want[]): BatchesRead {
-		const read: Batch[] = [];
+	/** Returns as many of the batches that a peer wants as fit into one message, and the rest of its request. */
+	readBatches(wants: readonly Want[]): BatchesRead {
+		const batches: Batch[] = [];
 		let bytes = 0;
-		for (const [at, [key, from, count]] of wants.entries())
+		for (const [index, [key, from, count]] of wants.entries())
 			for (let seq = from; seq < from + count; seq++) {
-				const found = this.#journals.get(key)?.[seq - 1]?.batch;
-				if (found === undefined) break;
-				if (bytes >= FULL_RESULT_BYTES || read.length >= MAX_BATCHES_PER_MESSAGE)
-					return { batches: read, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(at + 1)] };
-				read.push(found);
-				bytes += byteLength(batchText(found));
+				const batch = this.#journals.get(key)?.[seq - 1]?.batch;
+				if (batch === undefined) break;
+				const isFull = bytes >= FULL_RESULT_BYTES || batches.length >= MAX_BATCHES_PER_MESSAGE;
+				if (isFull) return { batches, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
+				batches.push(batch);
+				bytes += byteLength(batchText(batch));
 			}
-		return { batches: read, bytes, remaining: [] };
+		return { batches, bytes, remaining: [] };
 	}
 
-	/** Pages of a key are added in their order, in which IndexedDB also returns them. False if the page is here already, or does not follow the last one. */
-	#add(hashed: HashedBatch): boolean {
+	/** Returns false, and ignores the batch, unless it is the next one of its journal. */
+	#append(hashed: HashedBatch): boolean {
 		const { key, seq } = hashed.batch;
 		const journal = this.#journals.get(key) ?? [];
 		if (seq !== journal.length + 1) return false;
@@ -133,24 +131,24 @@ export class BrowserStorage {
 	}
 }
 
-/** Rejects if the browser has none or does not allow it. */
+/** Rejects if the browser has no IndexedDB or does not allow its use. */
 async function openDatabase(): Promise<IDBDatabase> {
-	const request = indexedDB.open(DATABASE, 1);
+	const request = indexedDB.open("gimps-node", 1);
 	request.addEventListener("upgradeneeded", () => {
 		request.result.createObjectStore("pages");
 		request.result.createObjectStore("values");
 	});
-	return answerOf(request);
+	return resultOf(request);
 }
 
-function answerOf<Answer>(request: IDBRequest<Answer>): Promise<Answer> {
+function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
 	return new Promise((resolve, reject) => {
 		request.addEventListener("success", () => resolve(request.result));
 		request.addEventListener("error", () => reject(request.error ?? new Error("the browser's database failed")));
 	});
 }
 
-function endOf(transaction: IDBTransaction): Promise<void> {
+function committed(transaction: IDBTransaction): Promise<void> {
 	return new Promise((resolve, reject) => {
 		transaction.addEventListener("complete", () => resolve());
 		transaction.addEventListener("abort", () => reject(transaction.error ?? new Error("the browser's database failed")));

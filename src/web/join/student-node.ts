@@ -1,116 +1,116 @@
-// Connects a student's node, which runs in a worker, with the class over one WebSocket. The messages are those of src/lab/programs/messages.ts.
-// After an interruption it reconnects by itself, and is the same node again.
+// The page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the class has admitted the student and there is a
+// function to run. It relays the node's link events over one WebSocket to the teacher's program, and reports the student's progress there (see
+// src/lab/programs/messages.ts). After an interruption it reconnects, and gets the same node id again.
 import type { FromClass, FromStudent, LinkEvent } from "../../lab/programs/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
 import { Watchdog } from "../exercise/watchdog.ts";
-import type { Judged } from "../exercise/rules.ts";
+import type { Grade } from "../exercise/rules.ts";
 import type { FromStudentNode, ToStudentNode } from "./student-worker.ts";
 
 interface StudentFunction extends Source {
-	readonly judged: Judged;
+	readonly grade: Grade;
 }
 
 /** The class closes a connection that is silent for 20 s. */
-const HEARTBEAT_MS = 5_000;
-const RECONNECT_MS = 1_000;
-/** A node that is silent for this long runs a function that does not return. */
-const SILENT_MS = 6_000;
-const STORED_KEY = "gimps-node class key";
+const KEEPALIVE_INTERVAL_MS = 5_000;
+const RECONNECT_DELAY_MS = 1_000;
+/** A worker that is silent for this long is stuck in the student's function. */
+const HEARTBEAT_TIMEOUT_MS = 6_000;
+const STORAGE_KEY = "gimps-node class key";
 
 export class StudentNode {
-	readonly name: string;
-	/** The node's number in the class; null before it was admitted. */
+	/** null until the class has admitted the student. */
 	id: number | null = null;
 	isConnected = false;
-	/** Why the class does not admit this node, or why the node has ended; "" if all is well. */
-	trouble = "";
+	/** Why the class does not admit this node, or why the node has stopped; "" if all is well. */
+	error = "";
 	onChange: () => void = () => {};
+	readonly #name: string;
 	readonly #kernel: ArrayBuffer;
-	readonly #browserKey = storedKey();
-	/** Open links, and the node at the other end of each. */
+	readonly #browserKey = loadBrowserKey();
+	/** For each open link, the node at its other end. Needed to close the links of a worker that is terminated. */
 	readonly #links = new Map<number, number>();
 	#isRefused = false;
 	#socket: WebSocket | null = null;
 	#worker: Worker | null = null;
 	#welcome: Extract<FromClass, { readonly type: "welcome" }> | null = null;
 	#function: StudentFunction | null = null;
-	/** Why the student's first function cannot be run; "" while there is none. */
-	#obstacle = "";
+	/** Why the student's code could not be run; "" if that has not happened. */
+	#failureReason = "";
 	readonly #watchdog = new Watchdog(() => {
-		this.#end();
-		this.trouble = "your function did not return, so your node has stopped; it starts again when you change the function";
+		this.#stopWorker();
+		this.error = "your function did not return, so your node has stopped; it starts again when you change the function";
 		this.#sendToClass({ type: "ends", words: "the function does not return" });
 		this.onChange();
 	});
 
 	constructor(name: string, kernel: ArrayBuffer) {
-		this.name = name;
+		this.#name = name;
 		this.#kernel = kernel;
 		this.#connect();
-		setInterval(() => this.#socket?.readyState === WebSocket.OPEN && this.#socket.send(""), HEARTBEAT_MS);
+		setInterval(() => this.#socket?.readyState === WebSocket.OPEN && this.#socket.send(""), KEEPALIVE_INTERVAL_MS);
 	}
 
-	/** The node answers by this function from now on. */
-	use(latest: StudentFunction): void {
+	setFunction(latest: StudentFunction): void {
 		this.#function = latest;
-		if (this.#worker === null) this.#start();
+		if (this.#worker === null) this.#startWorker();
 		else this.#sendToNode({ type: "function", ...latest });
-		this.#sendToClass({ type: "passes", ...latest.judged });
+		this.#sendToClass({ type: "passes", ...latest.grade });
 	}
 
-	/** A node that runs an earlier function goes on with it. Without one the class learns why there is no node. */
-	cannotRun(reason: string): void {
-		this.#obstacle = reason;
-		if (this.#function === null) this.#start();
+	/** The student's code cannot be run. The node continues with the previous function; if there is none, the class is sent the reason. */
+	reportFailure(reason: string): void {
+		this.#failureReason = reason;
+		if (this.#function === null) this.#startWorker();
 	}
 
 	#connect(): void {
 		const socket = new WebSocket(new URL("class", location.href.replace(/^http/, "ws")));
 		this.#socket = socket;
 		socket.addEventListener("open", () => {
-			const joins = { type: "joins", name: this.name, key: `${this.#browserKey} ${this.name}` } as const;
+			const joins = { type: "joins", name: this.#name, key: `${this.#browserKey} ${this.#name}` } as const;
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		});
-		socket.addEventListener("message", ({ data }) => this.#handle(JSON.parse(String(data)) as FromClass));
+		socket.addEventListener("message", ({ data }) => this.#handleMessage(JSON.parse(String(data)) as FromClass));
 		socket.addEventListener("close", () => {
-			this.#end();
+			this.#stopWorker();
 			this.isConnected = false;
 			this.onChange();
-			if (!this.#isRefused) setTimeout(() => this.#connect(), RECONNECT_MS);
+			if (!this.#isRefused) setTimeout(() => this.#connect(), RECONNECT_DELAY_MS);
 		});
 	}
 
-	#handle(message: FromClass): void {
+	#handleMessage(message: FromClass): void {
 		if (message.type === "welcome") {
 			this.#welcome = message;
 			this.id = message.id;
 			this.isConnected = true;
-			this.#start();
+			this.#startWorker();
 			this.onChange();
 		} else if (message.type === "refused") {
 			this.#isRefused = true;
-			this.trouble = message.reason;
+			this.error = message.reason;
 			this.onChange();
 		} else if (message.type !== "meet") {
-			// "meet" announces a new node. Only programs outside of a browser have to prepare for that.
+			// "meet" announces a new node. Only programs outside a browser have to prepare for that.
 			this.#trackLink(message);
 			this.#sendToNode(message);
 		}
 	}
 
-	/** Starts the node once it has both its place and its function. */
-	#start(): void {
+	/** Starts the node if the student has been admitted and has a function. Without a function, reports why. */
+	#startWorker(): void {
 		if (this.#welcome === null || !this.isConnected) return;
 		if (this.#function === null) {
-			if (this.#obstacle !== "") this.#sendToClass({ type: "ends", words: this.#obstacle });
+			if (this.#failureReason !== "") this.#sendToClass({ type: "ends", words: this.#failureReason });
 			return;
 		}
-		this.#end();
+		this.#stopWorker();
 		const { id, caller, peers } = this.#welcome;
-		this.trouble = "";
+		this.error = "";
 		this.#worker = new Worker(new URL("./student-worker.ts", import.meta.url), { type: "module" });
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<FromStudentNode>) => {
-			if (data.type === "alive") this.#watchdog.expect(SILENT_MS);
+			if (data.type === "heartbeat") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
 			else {
 				this.#trackLink(data);
 				this.#sendToClass(data);
@@ -119,10 +119,10 @@ export class StudentNode {
 		this.#sendToNode({ type: "function", ...this.#function });
 		this.#sendToNode({ type: "start", id, caller, peers, kernel: this.#kernel });
 		this.#sendToClass({ type: "listens", isJudged: true });
-		this.#sendToClass({ type: "passes", ...this.#function.judged });
+		this.#sendToClass({ type: "passes", ...this.#function.grade });
 	}
 
-	#end(): void {
+	#stopWorker(): void {
 		this.#watchdog.stop();
 		this.#worker?.terminate();
 		this.#worker = null;
@@ -144,14 +144,14 @@ export class StudentNode {
 	}
 }
 
-/** Identifies this browser, so that a student who comes back has the same number. A browser that stores nothing gets a new key at each visit. */
-function storedKey(): string {
-	const made = [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("");
+/** Identifies this browser, so that a student who comes back gets the same id. Without localStorage each visit has a new key. */
+function loadBrowserKey(): string {
+	const newKey = [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("");
 	try {
-		const key = localStorage.getItem(STORED_KEY) ?? made;
-		localStorage.setItem(STORED_KEY, key);
+		const key = localStorage.getItem(STORAGE_KEY) ?? newKey;
+		localStorage.setItem(STORAGE_KEY, key);
 		return key;
 	} catch {
-		return made;
+		return newKey;
 	}
 }

@@ -1,62 +1,65 @@
-// A student's node: a complete node of this program that answers by the student's function. It runs in a worker, which the page can end if the function
-// never returns. Its links lead through the page to the class's network.
+// The node of a student in a class: a complete node that handles messages with the student's function `respond`. It runs in a Web Worker, so that the page
+// (student-node.ts) can terminate it if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through the page to the
+// teacher's relay (src/lab/programs/relay.ts), and back.
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import type { LinkEvent } from "../../lab/programs/messages.ts";
-import { startNode } from "../../node/create-core.ts";
-import type { Input, Output } from "../../node/events.ts";
-import type { Respond } from "../../protocol/respond.ts";
+import type { Handlers } from "../../node/driver.ts";
+import type { ConnectionOutput } from "../../node/events.ts";
 import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
+import type { Respond } from "../../protocol/respond.ts";
 import { actionsOf } from "../../protocol/valid-actions.ts";
 import { isKnown, refutes } from "../../search/exponents.ts";
 import { loadFunction, type Source } from "../exercise/load-function.ts";
-import { clock, engine, sendToEngine } from "./runtime.ts";
+import { clock, engine, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
 
-export type ToStudentNode =
-	/** caller: represents the users of the class's page, who start test broadcasts from this node. */
-	| {
-			readonly type: "start";
-			readonly id: number;
-			readonly caller: number;
-			readonly peers: readonly number[];
-			readonly kernel: ArrayBuffer;
-	  }
-	/** From now on the node answers by this function. */
-	| ({ readonly type: "function" } & Source)
-	| LinkEvent;
+interface Start {
+	readonly type: "start";
+	readonly id: number;
+	/** The id of a stand-in node through which the teacher's page starts test broadcasts at this node. */
+	readonly caller: number;
+	readonly peers: readonly number[];
+	/** The WebAssembly code for the tests. */
+	readonly kernel: ArrayBuffer;
+}
 
-export type FromStudentNode =
-	| LinkEvent
-	/** Sent every second. Silence means that the function does not return. */
-	| { readonly type: "alive" };
+/** "function" replaces the student's function. */
+export type ToStudentNode = Start | ({ readonly type: "function" } & Source) | LinkEvent;
+export type FromStudentNode = { readonly type: "heartbeat" } | LinkEvent;
 
+/** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
-const ALIVE_EVERY_MS = 1_000;
-/** How many link numbers one node can use. Those of the next node begin above them. */
-const LINKS_EACH = 2 ** 32;
+const HEARTBEAT_INTERVAL_MS = 1_000;
+/** Link numbers must be unique in the whole class, so each node has a range of this size, starting at id times the size. */
+const LINK_RANGE_SIZE = 2 ** 32;
 
-const send = (message: FromStudentNode): void => postMessage(message);
-let feed: (input: Input) => void = () => {};
-let handleEvent: (event: LinkEvent) => void = () => {};
-let current: Respond = () => [];
+const sendToPage = (message: FromStudentNode): void => postMessage(message);
+/** For each open link, the node at its other end. */
+const openLinks = new Map<number, number>();
+let studentsFunction: Respond = () => [];
 
-/** Inputs come one after another, never from within another one. */
-const later = (input: Input): void => void setTimeout(() => feed(input));
+addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
+	if (data.type === "start") start(data);
+	else if (data.type === "function") void loadFunction(data).then((loaded) => (studentsFunction = loaded.respond));
+	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
+	else if (data.type === "hangs up") onLinkClosed(data.link);
+	else if (openLinks.has(data.link)) feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
+});
 
-/** The exercise shows the student what the function threw. Here the message stays unanswered. */
+/** If the function throws, the message stays unanswered. The student sees the error in the exercise, which runs the same function. */
 const respond: Respond = (state, message) => {
 	try {
-		return actionsOf(current, state, message);
+		return actionsOf(studentsFunction, state, message);
 	} catch {
 		return [];
 	}
 };
 
-function start({ id, caller, peers, kernel }: Extract<ToStudentNode, { readonly type: "start" }>): void {
+function start({ id, caller, peers, kernel }: Start): void {
 	sendToEngine({ type: "kernel", bytes: kernel });
-	const { driver } = startNode(
+	startBrowserNode(
 		{
 			id,
 			peers: peers.map((peer) => `${HOST}:${peer}`),
@@ -72,9 +75,9 @@ function start({ id, caller, peers, kernel }: Extract<ToStudentNode, { readonly 
 			respond,
 			random: Math.random,
 			refutes,
-			// 0: claims are not tested, but looked up in the list of known primes.
+			// Claims take no time: they are not tested, but looked up in the list of known primes.
 			secondsPerCheck: () => 0,
-			// Only nodes with a key, and the shared search, use the next six.
+			// The next six are unused, since this node has no key and does not take part in a shared search.
 			challenge: () => "",
 			sign: () => "",
 			hash: () => "",
@@ -82,74 +85,53 @@ function start({ id, caller, peers, kernel }: Extract<ToStudentNode, { readonly 
 			shareDone: () => 0,
 			isFactor: () => false,
 			clock,
-			connections: createLinks(id, caller),
+			connections: createConnections(id, caller),
 			engine: {
 				test: ({ exponent }) => sendToEngine({ type: "test", exponent, resume: null }),
 				cancel: ({ exponent }) => sendToEngine({ type: "cancel", exponent }),
-				check: ({ exponent }) => later({ type: "verdict", exponent, verdict: isKnown(exponent) ? "known" : "composite", outcome: null }),
+				check: ({ exponent }) =>
+					feedLater({ type: "verdict", exponent, verdict: isKnown(exponent) ? "known" : "composite", outcome: null }),
 			},
 			observer: { performed: () => {}, write: () => {} },
 		},
 	);
-	feed = (input) => driver.feed(input);
 	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {
-		if (data.type === "tested")
-			feed({ type: "tested", exponent: data.exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
-		else if (data.type === "failed") feed({ type: "test-failed", exponent: data.exponent });
+		const { exponent } = data;
+		if (data.type === "tested") feed({ type: "tested", exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
+		else if (data.type === "failed") feed({ type: "test-failed", exponent });
 	});
-	setInterval(() => send({ type: "alive" }), ALIVE_EVERY_MS);
+	setInterval(() => sendToPage({ type: "heartbeat" }), HEARTBEAT_INTERVAL_MS);
 }
 
-/** Links as events of the class's relay (src/lab/programs/relay.ts). */
-function createLinks(id: number, caller: number) {
-	/** For each open link the node at its other end. */
-	const open = new Map<number, number>();
-	// A worker that starts again must not use the numbers of its earlier links.
-	let last = id * LINKS_EACH + Math.floor(Math.random() * (LINKS_EACH / 2));
-	const ignore = (): void => {};
-	const opened = (link: number, peer: number, direction: "dialled" | "accepted"): void => {
-		open.set(link, peer);
-		later({ type: "opened", opened: { link, direction, address: `${HOST}:${peer}`, host: HOST, loopback: true } });
-	};
-	handleEvent = (event) => {
-		const { link, from } = event;
-		if (event.type === "dials") opened(link, from, "accepted");
-		else if (!open.has(link)) return;
-		else if (event.type === "says") later({ type: "received", link, received: parseMessage(event.text) });
-		else {
-			open.delete(link);
-			later({ type: "closed", link, reason: "closed" });
-		}
-	};
+function createConnections(id: number, caller: number): Handlers<ConnectionOutput> {
+	// The random start keeps a restarted worker from reusing the numbers of its earlier links.
+	let lastLink = id * LINK_RANGE_SIZE + Math.floor(Math.random() * (LINK_RANGE_SIZE / 2));
 	return {
-		send: ({ to, message }: Extract<Output, { readonly type: "send" }>) => {
-			// Test broadcasts that users of the class's page started are sent in this node's own name.
-			const isFromPage = message.msg_originator === caller;
-			const text = JSON.stringify(wireForm(isFromPage ? { ...message, msg_originator: id } : message));
-			for (const { link } of to) if (open.has(link)) send({ type: "says", link, from: id, to: open.get(link)!, text });
+		...UNUSED_LINK_HANDLERS,
+		send: ({ to, message }) => {
+			// A test broadcast from the teacher's page is sent on in this node's own name.
+			const text = JSON.stringify(wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message));
+			for (const { link } of to) if (openLinks.has(link)) sendToPage({ type: "says", link, from: id, to: openLinks.get(link)!, text });
 		},
-		"close-link": ({ link }: Extract<Output, { readonly type: "close-link" }>) => {
-			if (!open.has(link)) return;
-			send({ type: "hangs up", link, from: id, to: open.get(link)! });
-			open.delete(link);
-			later({ type: "closed", link, reason: "closed" });
+		"close-link": ({ link }) => {
+			if (openLinks.has(link)) sendToPage({ type: "hangs up", link, from: id, to: openLinks.get(link)! });
+			onLinkClosed(link);
 		},
-		dial: ({ address }: Extract<Output, { readonly type: "dial" }>) => {
+		dial: ({ address }) => {
 			const peer = Number(address.split(":").at(-1));
-			if (peer === caller || peer === id) return later({ type: "dial-failed", address, reason: "refused" });
-			const link = ++last;
-			send({ type: "dials", link, from: id, to: peer });
-			opened(link, peer, "dialled");
+			if (peer === caller || peer === id) return feedLater({ type: "dial-failed", address, reason: "refused" });
+			const link = ++lastLink;
+			sendToPage({ type: "dials", link, from: id, to: peer });
+			onLinkOpened(link, peer, "dialled");
 		},
-		"await-drain": ({ link }: Extract<Output, { readonly type: "await-drain" }>) => later({ type: "drained", link }),
-		trust: ignore,
-		credit: ignore,
-		ban: ignore,
 	};
 }
 
-addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
-	if (data.type === "start") start(data);
-	else if (data.type === "function") void loadFunction(data).then((loaded) => (current = loaded.respond));
-	else handleEvent(data);
-});
+function onLinkOpened(link: number, peer: number, direction: "dialled" | "accepted"): void {
+	openLinks.set(link, peer);
+	feedLater({ type: "opened", opened: { link, direction, address: `${HOST}:${peer}`, host: HOST, loopback: true } });
+}
+
+function onLinkClosed(link: number): void {
+	if (openLinks.delete(link)) feedLater({ type: "closed", link, reason: "closed" });
+}

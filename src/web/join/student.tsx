@@ -1,33 +1,27 @@
-// What a student in a class sees: the exercise. Their node in the network of the class runs the same function.
-import { useEffect, useMemo, useState } from "preact/hooks";
+// The page of a student in a class: the exercise, in which they write the function `respond`. Each version that can be run is also given to their real
+// node in the class's network.
+import { useMemo } from "preact/hooks";
 import { Exercise } from "../exercise/exercise.tsx";
 import { filesFor } from "../exercise/python-files.ts";
+import { useRedraw } from "../parts.tsx";
 import { StudentNode } from "./student-node.ts";
 
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
-	const [, draw] = useState(0);
 	const node = useMemo(() => new StudentNode(name, kernel), []);
-	useEffect(() => {
-		node.onChange = () => draw((count) => count + 1);
-	}, []);
-	const { id, isConnected, trouble } = node;
-	const place = isConnected ? `You are node ${id} of the class.` : "Your node is looking for the class.";
+	node.onChange = useRedraw();
+	const status = node.isConnected ? `You are node ${node.id} of the class.` : "Your node is connecting to the class.";
 	const intro = (
 		<p class="soft" role="status">
-			<b>{name}</b>
-			{`. ${trouble === "" ? place : `${place} But ${trouble}.`} It answers every message by the function `}
-			<code>respond</code>
-			{", as you write it. So do the nodes of this picture."}
+			<b>{name}</b>. {status} {node.error !== "" && `But ${node.error}.`} Your node handles every message with your function{" "}
+			<code>respond</code>, and so do the nodes in this picture.
 		</p>
 	);
 	return (
 		<Exercise
 			intro={intro}
-			next={null}
-			onTrouble={(words) => node.cannotRun(words)}
-			onResult={({ judged }, { code, language }) => {
-				void filesFor(language).then((python) => node.use({ code, python, judged }));
-			}}
+			nextStep={null}
+			onFailure={(reason) => node.reportFailure(reason)}
+			onResult={({ grade }, { code, language }) => void filesFor(language).then((python) => node.setFunction({ code, python, grade }))}
 		/>
 	);
 }

@@ -1,0 +1,95 @@
+// Runs the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and estimates how long tests take on this device.
+// The state of an unfinished test is saved, so that the next visit can resume it.
+import type { FromEngine } from "../../engine/browser-messages.ts";
+import { engine, feedLater, sendToEngine } from "./runtime.ts";
+import type { BrowserStorage } from "./storage.ts";
+
+export interface TestStatus {
+	/** `done` runs from 0 to 1. */
+	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
+	/** Tests completed during this visit. */
+	readonly testCount: number;
+}
+
+type Outcome = { readonly kind: "LL"; readonly res64: string; readonly shift: number };
+
+/** A test of p takes about factor * p^TIME_POWER seconds. */
+const TIME_POWER = 2.1;
+/** Until there is a measurement: a phone tests 2^21701 - 1 in half a second. */
+const INITIAL_TIME_FACTOR = 0.5 / 21_701 ** TIME_POWER;
+/** Tests of smaller exponents are too short to be measured. */
+const MIN_MEASURED_EXPONENT = 5_000;
+/** The node is reported as idle only after this long without a test, so that the page does not flicker between short tests. */
+const IDLE_DELAY_MS = 1_000;
+
+export class Tester {
+	/** How many seconds each completed test took, by exponent. */
+	readonly durations = new Map<number, number>();
+	readonly #storage: BrowserStorage;
+	readonly #onStatus: (changes: Partial<TestStatus>) => void;
+	readonly #running = new Map<number, { readonly resolve: (outcome: Outcome | null) => void; done: number }>();
+	#testCount = 0;
+	#timeFactor = INITIAL_TIME_FACTOR;
+	#idleTimer: ReturnType<typeof setTimeout> | undefined;
+
+	constructor(storage: BrowserStorage, onStatus: (changes: Partial<TestStatus>) => void) {
+		this.#storage = storage;
+		this.#onStatus = onStatus;
+		engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => this.#handleMessage(data));
+	}
+
+	/** If the test fails, reports that to the node and resolves with null. The promise of a cancelled test never settles. */
+	async test(exponent: number): Promise<Outcome | null> {
+		const { promise, resolve } = Promise.withResolvers<Outcome | null>();
+		this.#running.set(exponent, { resolve, done: 0 });
+		const saved = await this.#storage.get<{ readonly exponent: number; readonly state: unknown }>("test");
+		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved.state : null });
+		clearTimeout(this.#idleTimer);
+		this.#onStatus({ testing: { exponent, done: 0, secondsToGo: 0 } });
+		return promise;
+	}
+
+	cancel(exponent: number): void {
+		this.#running.delete(exponent);
+		sendToEngine({ type: "cancel", exponent });
+	}
+
+	progressOf(exponent: number): number {
+		return this.#running.get(exponent)?.done ?? 0;
+	}
+
+	estimateSeconds(exponent: number): number {
+		return this.#timeFactor * exponent ** TIME_POWER;
+	}
+
+	#handleMessage(message: FromEngine): void {
+		const { exponent } = message;
+		const test = this.#running.get(exponent);
+		if (test === undefined) return;
+		if (message.type === "state") return void this.#storage.set("test", { exponent, state: message.state });
+		clearTimeout(this.#idleTimer);
+		if (message.type === "progress") {
+			test.done = message.done;
+			return this.#onStatus({ testing: message });
+		}
+		this.#running.delete(exponent);
+		this.#idleTimer = setTimeout(() => this.#onStatus({ testing: null }), IDLE_DELAY_MS);
+		if (message.type === "failed") {
+			feedLater({ type: "test-failed", exponent });
+			return test.resolve(null);
+		}
+		this.durations.set(exponent, message.seconds);
+		if (exponent > MIN_MEASURED_EXPONENT) this.#timeFactor = message.seconds / exponent ** TIME_POWER;
+		this.#onStatus({ testCount: ++this.#testCount });
+		test.resolve({ kind: "LL", res64: message.res64, shift: message.shift });
+	}
+}
+
+/** Times a test. It runs twice and the second run counts, since the first includes compiling the code. */
+export function benchmark(exponent: number, onMeasured: (seconds: number) => void): void {
+	let completedRuns = 0;
+	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {
+		if (data.type === "tested" && data.exponent === exponent && ++completedRuns === 2) onMeasured(data.seconds);
+	});
+	for (let run = 0; run < 2; run++) sendToEngine({ type: "test", exponent, resume: null });
+}

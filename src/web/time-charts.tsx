@@ -1,0 +1,111 @@
+// The two charts at the bottom of the view "Search": when primes were found, and the speed of each node over time. All times are Unix seconds.
+import type { ComponentChild } from "preact";
+import { roundStep, timeAxis } from "./charts.ts";
+import { network } from "./network.ts";
+import { useDrawingSize } from "./parts.tsx";
+import { dayAndTime, formatCompact, grouped, nodeColour, nowSeconds, plural, sum } from "./words.ts";
+
+/** In SVG units. `baseline` is the y coordinate of the time axis. */
+const CHART = { height: 170, marginLeft: 46, marginRight: 30, baseline: 146 } as const;
+const EXPONENT_LABEL_WIDTH = 58;
+
+/** Converts a time to an x coordinate. */
+type TimeScale = (at: number) => number;
+
+interface TimeChartProps {
+	readonly caption: ComponentChild;
+	/** Describes the chart to screen readers. */
+	readonly label: string;
+	/** The time of the earliest data, if there is any. The chart ends at the present. */
+	readonly start: number | undefined;
+	readonly drawData: (x: TimeScale) => ComponentChild;
+}
+
+/** The frame of both charts: the caption and the time axis. */
+function TimeChart({ caption, label, start, drawData }: TimeChartProps) {
+	const { box, width, svgSize } = useDrawingSize();
+	const plotWidth = width - CHART.marginLeft - CHART.marginRight;
+	const { from, to, ticks } = timeAxis(start ?? nowSeconds(), nowSeconds(), plotWidth);
+	const x: TimeScale = (at) => CHART.marginLeft + (plotWidth * (at - from)) / (to - from);
+	const axis = ticks.map(({ at, text }) => (
+		<g key={at} class="tick">
+			<path d={`M${x(at)} 0V${CHART.baseline}`} />
+			<text x={x(at)} y={CHART.baseline + 16} text-anchor="middle">
+				{text}
+			</text>
+		</g>
+	));
+	return (
+		<figure>
+			<figcaption>{caption}</figcaption>
+			<div ref={box}>
+				<svg {...svgSize(CHART.height)} role="img" aria-label={`${label} since ${dayAndTime(from)}`}>
+					{width > 0 && [axis, drawData(x)]}
+				</svg>
+			</div>
+		</figure>
+	);
+}
+
+/** A dot for each prime, in one row for each finder. */
+export function PrimesChart() {
+	const { finds, nodes } = network;
+	const finders = [...new Set(finds.map(({ finder }) => finder))].toSorted((a, b) => a - b);
+	const drawData = (x: TimeScale) =>
+		finds.map(({ exponent, found, finder }) => {
+			const y = 12 + ((CHART.baseline - 18) * (finders.indexOf(finder) + 0.5)) / finders.length;
+			// The label is left out if it would cover the previous dot in this row.
+			const previous = finds.findLast((other) => other.finder === finder && other.found < found);
+			const hasLabel = x(found) - (previous === undefined ? 0 : x(previous.found)) > EXPONENT_LABEL_WIDTH;
+			return (
+				<g key={exponent}>
+					<circle cx={x(found)} cy={y} r="5" fill={nodeColour(nodes.findIndex(({ id }) => id === finder))}>
+						<title>{`2^${grouped(exponent)} \u2212 1, ${network.nameOf(finder)}, ${dayAndTime(found)}`}</title>
+					</circle>
+					<text x={x(found) - 9} y={y + 4} text-anchor="end">
+						{hasLabel && grouped(exponent)}
+					</text>
+				</g>
+			);
+		});
+	return <TimeChart caption="Primes found" label={plural(finds.length, "prime")} start={finds[0]?.found} drawData={drawData} />;
+}
+
+/** A line for each node, and one for their total. The server's samples go back to before the page was opened. */
+export function SpeedChart() {
+	const { speeds, nodes } = network;
+	const totals = speeds.map(({ squarings }) => sum(squarings));
+	const max = Math.max(1, ...totals);
+	const step = roundStep(max / 3);
+	const stepCount = Math.ceil(max / step);
+	const y = (value: number): number => CHART.baseline - ((CHART.baseline - 10) * value) / (stepCount * step);
+	const drawData = (x: TimeScale) => {
+		/** Takes one value for each sample. Missing values leave gaps in the line. */
+		const pathOf = (values: readonly (number | null | undefined)[]): string => {
+			const segments = values.map((value, index) =>
+				value == null ? "" : `${values[index - 1] == null ? "M" : "L"}${x(speeds[index]!.at).toFixed(1)} ${y(value).toFixed(1)}`,
+			);
+			return segments.join("");
+		};
+		return (
+			<>
+				{Array.from({ length: stepCount + 1 }, (_, index) => (
+					<text key={index} x={CHART.marginLeft - 8} y={y(index * step) + 4} text-anchor="end">
+						{formatCompact(index * step)}
+					</text>
+				))}
+				{nodes.length > 1 && <path class="line total" d={pathOf(totals)} />}
+				{nodes.map(({ index }) => (
+					<path
+						key={index}
+						class="line"
+						d={pathOf(speeds.map(({ squarings }) => squarings[index]))}
+						style={{ stroke: nodeColour(index) }}
+					/>
+				))}
+			</>
+		);
+	};
+	const caption = ["Speed ", <span class="soft">{`in squarings per second; ${formatCompact(totals.at(-1) ?? 0)} in total`}</span>];
+	return <TimeChart caption={caption} label="Squarings per second of each node" start={speeds[0]?.at} drawData={drawData} />;
+}
