@@ -2,20 +2,20 @@
 // from it. The URL's fragment names the view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
-import { ClassTable } from "./class-table.tsx";
-import { followServer } from "./events.ts";
-import { Gossip } from "./gossip.tsx";
-import { type Condition, network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
-import { Nodes } from "./nodes.tsx";
-import { throttled } from "./parts.tsx";
-import { PhoneInvitation, Room, useVisitorsUrl } from "./room.tsx";
-import { Search } from "./search.tsx";
-import { dayAndTime, listed, plural } from "./words.ts";
-import "./style/frame.css";
-import "./style/gossip.css";
-import "./style/search.css";
-import "./style/nodes.css";
+import { ClassTable } from "./audience/class-table.tsx";
+import { followServer } from "./model/event-stream.ts";
+import { Gossip } from "./gossip/gossip.tsx";
+import { type Condition, network } from "./model/network.ts";
+import type { NodeRecord } from "./model/node-record.ts";
+import { Nodes } from "./nodes/nodes.tsx";
+import { throttled } from "./common/ui.tsx";
+import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
+import { Search } from "./search/search.tsx";
+import { dayAndTime, listed, plural } from "./common/format.ts";
+import "./common/base.css";
+import "./gossip/gossip.css";
+import "./search/search.css";
+import "./nodes/nodes.css";
 
 /** Ages such as "3 s ago" have to be updated even when no event arrives. */
 const REDRAW_INTERVAL_MS = 1_000;

@@ -2,18 +2,18 @@
 // or the exercise. The URL's fragment holds the settings of the network, its cut links and the node that starts the rumour (a test broadcast), so everybody
 // who opens the same URL sees the same. Only a function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
-import { useClipboard } from "./clipboard.ts";
+import { useClipboard } from "./common/clipboard.ts";
 import { currentDrafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
 import { FUNCTIONS } from "./exercise/functions.ts";
 import { FIRST_ID } from "./exercise/trace.ts";
-import { Gossip } from "./gossip.tsx";
-import { network } from "./network.ts";
-import { throttled } from "./parts.tsx";
-import { type ClusterSettings, SimulatedCluster } from "./simulated-cluster.ts";
-import { grouped, plural } from "./words.ts";
-import "./style/frame.css";
-import "./style/gossip.css";
+import { Gossip } from "./gossip/gossip.tsx";
+import { network } from "./model/network.ts";
+import { throttled } from "./common/ui.tsx";
+import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
+import { grouped, plural } from "./common/format.ts";
+import "./common/base.css";
+import "./gossip/gossip.css";
 
 /** The drop-down menus, by the name of their setting. `format` gives the text of an option. */
 const MENUS = {

@@ -1,8 +1,8 @@
 // How the spread of a message is reconstructed from the nodes' logs, and what follows from cut links, without a browser.
 import { describe, expect, test } from "vitest";
 import type { Find } from "../../src/http/finds.ts";
-import { type Broadcast, broadcastOf, hasMissed, informedNodes } from "../../src/web/broadcast.ts";
-import { countCuts, reachableNodes } from "../../src/web/reachability.ts";
+import { type Broadcast, broadcastOf, hasMissed, informedNodes } from "../../src/web/gossip/broadcast.ts";
+import { countCuts, reachableNodes } from "../../src/web/gossip/reachability.ts";
 
 const copy = (from: number, to: number, ttl: number, sent: number, received: number | null, news = true) => ({
 	from,

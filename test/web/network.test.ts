@@ -1,11 +1,11 @@
 // The page's model of the network, without a browser: how it reads states, logs and events.
 import { describe, expect, test } from "vitest";
-import { stripPaths, stripPosition, timeAxis } from "../../src/web/charts.ts";
-import { Network } from "../../src/web/network.ts";
-import { NodeRecord } from "../../src/web/node-record.ts";
-import { summarise } from "../../src/web/routine-messages.ts";
+import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geometry.ts";
+import { Network } from "../../src/web/model/network.ts";
+import { NodeRecord } from "../../src/web/model/node-record.ts";
+import { summarise } from "../../src/web/model/routine-messages.ts";
 import { longTest, readLine, readState, stageWords } from "../../src/http/reading.ts";
-import { dayAndTime, duration, listed, formatCompact, span } from "../../src/web/words.ts";
+import { dayAndTime, duration, listed, formatCompact, span } from "../../src/web/common/format.ts";
 
 const NONSENSE: readonly unknown[] = [null, 5, "x", [], [[]], {}, { peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" }];
 

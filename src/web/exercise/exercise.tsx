@@ -2,8 +2,8 @@
 // network that runs the function, and a checklist of rules. After each edit a worker runs the function again (runner.ts). No server is involved.
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { useClipboard } from "../clipboard.ts";
-import { classes, prefersReducedMotion, useAnimationFrames, useRedraw } from "../parts.tsx";
+import { useClipboard } from "../common/clipboard.ts";
+import { classes, prefersReducedMotion, useAnimationFrames, useRedraw } from "../common/ui.tsx";
 import { currentDrafts, type Drafts, saveDrafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import { applyStep, FUNCTIONS, type Language, mistaken, solved } from "./functions.ts";

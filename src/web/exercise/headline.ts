@@ -1,6 +1,6 @@
 // The sentences with which the exercise describes a run of the visitor's function: what it did to the network, or why it failed.
 import { defaultName } from "../../common/node-names.ts";
-import { grouped, sum } from "../words.ts";
+import { grouped, sum } from "../common/format.ts";
 import type { Failure } from "./runner.ts";
 import { connectedCounts, FIRST_ID, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./trace.ts";
 import type { FunctionError, Result } from "./worker.ts";

@@ -1,6 +1,6 @@
 // Draws the two canvases of the exercise from a Trace: the network at one moment of virtual time, and the timeline of the whole run below it.
 import { defaultName } from "../../common/node-names.ts";
-import { interpolate, NARROW_WIDTH, type Point } from "../parts.tsx";
+import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
 import { connectedCounts, FIRST_ID, NODE_COUNT, spreadOfPrimes, type Trace } from "./trace.ts";
 
 /** After an eviction the line to the peer turns red, and fades out over this time. */

@@ -1,7 +1,7 @@
 // The page's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the status that the worker reports, looks up the names of
 // other nodes, and pauses the tests while the page is hidden or the battery is low.
 import type { NetworkInfo } from "../../http/visitors.ts";
-import { TIMED_EXPONENT } from "../records.tsx";
+import { TIMED_EXPONENT } from "../audience/records.tsx";
 import type { NodeStatus, ToNode } from "./node-worker.ts";
 
 /** Enough connections for one of them to fail. */

@@ -4,7 +4,7 @@ import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
 import { Phone } from "./phone.tsx";
-import "../style/frame.css";
+import "../common/base.css";
 import "./join.css";
 
 const MAX_NAME_LENGTH = 24;

@@ -1,5 +1,5 @@
 // The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out the nodes that it reaches only indirectly.
-import { shortened } from "../words.ts";
+import { shortened } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 

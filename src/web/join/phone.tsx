@@ -3,10 +3,10 @@
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { RUMOUR } from "../../http/finds.ts";
-import { Invitation, QrCode, VisitorsLink } from "../invitation.tsx";
-import { Mersenne, useRedraw } from "../parts.tsx";
-import { HISTORY, latestRecordReached, Records, TIMED_EXPONENT } from "../records.tsx";
-import { duration, grouped, listed, span } from "../words.ts";
+import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
+import { Mersenne, useRedraw } from "../common/ui.tsx";
+import { HISTORY, latestRecordReached, Records, TIMED_EXPONENT } from "../audience/records.tsx";
+import { duration, grouped, listed, span } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import { Neighbours } from "./neighbours.tsx";
 import type { NodeStatus } from "./node-worker.ts";

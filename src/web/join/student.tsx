@@ -3,7 +3,7 @@
 import { useMemo } from "preact/hooks";
 import { Exercise } from "../exercise/exercise.tsx";
 import { filesFor } from "../exercise/python-files.ts";
-import { useRedraw } from "../parts.tsx";
+import { useRedraw } from "../common/ui.tsx";
 import { StudentNode } from "./student-node.ts";
 
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {

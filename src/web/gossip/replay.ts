@@ -1,10 +1,10 @@
 // The playback state of the gossip view. A broadcast takes only milliseconds, so the view replays it in slow motion. The position of the replay runs from
 // 0 (the message is sent) to 1 (the last copy has arrived).
 import { useRef, useState } from "preact/hooks";
-import { findKey } from "../http/finds.ts";
+import { findKey } from "../../http/finds.ts";
 import type { Broadcast } from "./broadcast.ts";
-import { network } from "./network.ts";
-import { prefersReducedMotion, useAnimationFrames } from "./parts.tsx";
+import { network } from "../model/network.ts";
+import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";
 
 const REPLAY_MS = 3_400;
 /** Positions that are closer than this count as equal. */

@@ -1,5 +1,5 @@
 // Two graph algorithms for the gossip view: which nodes are connected, and how many ways there are to split a network by cutting links.
-import type { ShownLink } from "./network.ts";
+import type { ShownLink } from "../model/network.ts";
 
 type Edge = Pick<ShownLink, "a" | "b">;
 

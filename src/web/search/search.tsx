@@ -1,15 +1,15 @@
 // The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
 // The "frontier" of a search is its lowest exponent that has no result yet.
 import { useRef } from "preact/hooks";
-import { longTest, type ShownSearch, stageWords } from "../http/reading.ts";
-import { parseLike } from "../http/schema.ts";
-import { network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
-import { idleReason } from "./nodes.tsx";
-import { Memo, Mersenne, TableHead, useRedraw } from "./parts.tsx";
+import { longTest, type ShownSearch, stageWords } from "../../http/reading.ts";
+import { parseLike } from "../../http/schema.ts";
+import { network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
+import { idleReason } from "../nodes/nodes.tsx";
+import { Memo, Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
 import { Strip } from "./strip.tsx";
 import { PrimesChart, SpeedChart } from "./time-charts.tsx";
-import { dayAndTime, duration, formatCompact, grouped, listed, nodeColour, nowSeconds, plural, sum } from "./words.ts";
+import { dayAndTime, duration, formatCompact, grouped, listed, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;

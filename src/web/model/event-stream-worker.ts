@@ -1,5 +1,5 @@
 // The SharedWorker that holds the server's event stream for all tabs of the live page, and forwards each event to every tab. See event-stream.ts.
-import { openStream } from "./events.ts";
+import { openStream } from "./event-stream.ts";
 /* oxlint-disable unicorn/require-post-message-target-origin -- the port of a worker takes no origin */
 
 const tabs = new Set<MessagePort>();

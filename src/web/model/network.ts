@@ -3,13 +3,13 @@
 //
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such as a student's program or a phone,
 // has no HTTP interface that the server follows, so the page knows only what the watched nodes report about it (ForeignNode).
-import type { ClusterState } from "../http/contract.ts";
-import { type Find, findKey, readFind } from "../http/finds.ts";
-import type { PaceSample } from "../http/history.ts";
-import type { LogLine, ShownState } from "../http/reading.ts";
-import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../http/schema.ts";
+import type { ClusterState } from "../../http/contract.ts";
+import { type Find, findKey, readFind } from "../../http/finds.ts";
+import type { PaceSample } from "../../http/history.ts";
+import type { LogLine, ShownState } from "../../http/reading.ts";
+import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
 import { NodeRecord } from "./node-record.ts";
-import { listed, sum } from "./words.ts";
+import { listed, sum } from "../common/format.ts";
 
 const MAX_FINDS = 50;
 const MAX_SPEED_SAMPLES = 1_000;

@@ -33,7 +33,7 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 export function followServer(onUpdate: (update: StreamUpdate) => void): void {
 	const url = new URL("nodes/events", location.href).href;
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);
-	const worker = new SharedWorker(new URL("./events-worker.ts", import.meta.url), { type: "module" });
+	const worker = new SharedWorker(new URL("./event-stream-worker.ts", import.meta.url), { type: "module" });
 	worker.addEventListener("error", () => openStream(url, onUpdate), { once: true });
 	worker.port.addEventListener("message", ({ data }: MessageEvent<StreamUpdate>) => onUpdate(data));
 	worker.port.start();

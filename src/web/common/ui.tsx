@@ -1,7 +1,7 @@
 // Small components, hooks and rendering helpers that several views and pages share.
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { grouped } from "./words.ts";
+import { grouped } from "./format.ts";
 
 /** The height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
 export const PICTURE_HEIGHT = 480;

@@ -1,9 +1,9 @@
 // The two charts at the bottom of the view "Search": when primes were found, and the speed of each node over time. All times are Unix seconds.
 import type { ComponentChild } from "preact";
-import { roundStep, timeAxis } from "./charts.ts";
-import { network } from "./network.ts";
-import { useDrawingSize } from "./parts.tsx";
-import { dayAndTime, formatCompact, grouped, nodeColour, nowSeconds, plural, sum } from "./words.ts";
+import { roundStep, timeAxis } from "./geometry.ts";
+import { network } from "../model/network.ts";
+import { useDrawingSize } from "../common/ui.tsx";
+import { dayAndTime, formatCompact, grouped, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 
 /** In SVG units. `baseline` is the y coordinate of the time axis. */
 const CHART = { height: 170, marginLeft: 46, marginRight: 30, baseline: 146 } as const;

@@ -1,13 +1,13 @@
 // The "strip" of the view "Search": a stacked column chart of the search range. Each column covers an interval of exponents, and shows what fraction of them
 // is open, factored, tested and so on. Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The lane below it shows
 // which node works where, according to the leases by which nodes reserve exponents.
-import type { StripState } from "../http/contract.ts";
-import type { ShownSearch, ShownState } from "../http/reading.ts";
-import { STATE_LABELS, stripPaths, stripPosition } from "./charts.ts";
-import { network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
-import { useDrawingSize } from "./parts.tsx";
-import { formatCompact, grouped, nodeColour, plural, sum } from "./words.ts";
+import type { StripState } from "../../http/contract.ts";
+import type { ShownSearch, ShownState } from "../../http/reading.ts";
+import { STATE_LABELS, stripPaths, stripPosition } from "./geometry.ts";
+import { network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
+import { useDrawingSize } from "../common/ui.tsx";
+import { formatCompact, grouped, nodeColour, plural, sum } from "../common/format.ts";
 
 // In SVG units, from top to bottom.
 const COLUMN_TOP = 12;

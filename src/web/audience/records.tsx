@@ -1,7 +1,7 @@
 // Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and the phones (join/phone.tsx) show them as a timeline,
 // on which an audience sees which year its network has caught up with.
-import { grouped } from "./words.ts";
-import "./style/records.css";
+import { grouped } from "../common/format.ts";
+import "./records.css";
 
 interface HistoricPrime {
 	readonly exponent: number;

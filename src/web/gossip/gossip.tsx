@@ -5,19 +5,19 @@
 // space-time.tsx draw it, and captions.tsx describes it.
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { findKey, RUMOUR } from "../http/finds.ts";
-import { hasNumbers } from "../http/schema.ts";
+import { findKey, RUMOUR } from "../../http/finds.ts";
+import { hasNumbers } from "../../http/schema.ts";
 import { type Broadcast, type BroadcastProps, broadcastOf, type ShownNode } from "./broadcast.ts";
 import { captionOf, Explanation, peerNotice } from "./captions.tsx";
-import { type SendCommand, useCommands } from "./commands.ts";
-import { network, type ShownLink } from "./network.ts";
-import { Mersenne, useRedraw } from "./parts.tsx";
+import { type SendCommand, useCommands } from "../model/commands.ts";
+import { network, type ShownLink } from "../model/network.ts";
+import { Mersenne, useRedraw } from "../common/ui.tsx";
 import { reachableNodes } from "./reachability.ts";
 import { type Replay, useReplay } from "./replay.ts";
 import { type NodeAction, Ring } from "./ring.tsx";
 import { SpaceTimeDiagram } from "./space-time.tsx";
-import { type Cause, CLICK, findBridge, findFallback, useNewLinks, useRumourContext } from "./trigger.ts";
-import { dayAndTime } from "./words.ts";
+import { type Cause, CLICK, findBridge, findFallback, useNewLinks, useRumourContext } from "./rumour-context.ts";
+import { dayAndTime } from "../common/format.ts";
 
 /** The wait between a cut and the next rumour, so that the cut has reached every node. */
 const CUT_DELAY_MS = 150;

@@ -2,13 +2,13 @@
 // protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it: while it has the pointer
 // or the focus, or is scrolled down.
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { LogLine, Message } from "../http/reading.ts";
-import { useClipboard } from "./clipboard.ts";
-import { network } from "./network.ts";
-import { MAX_MESSAGES, type NodeRecord } from "./node-record.ts";
-import { classes } from "./parts.tsx";
-import { isIntroduction, summarise, type Summary } from "./routine-messages.ts";
-import { formatClock, grouped, plural } from "./words.ts";
+import type { LogLine, Message } from "../../http/reading.ts";
+import { useClipboard } from "../common/clipboard.ts";
+import { network } from "../model/network.ts";
+import { MAX_MESSAGES, type NodeRecord } from "../model/node-record.ts";
+import { classes } from "../common/ui.tsx";
+import { isIntroduction, summarise, type Summary } from "../model/routine-messages.ts";
+import { formatClock, grouped, plural } from "../common/format.ts";
 
 /** A live list renders only the rows that are visible without scrolling. A frozen one renders more. */
 const MAX_LIVE_ROWS = 13;

@@ -1,6 +1,6 @@
 // Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar routine messages all the time, which would bury the
 // interesting ones, so a run of routine messages is collapsed into one summary row.
-import type { Message } from "../http/reading.ts";
+import type { Message } from "../../http/reading.ts";
 import type { NodeRecord } from "./node-record.ts";
 
 const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);

@@ -2,15 +2,15 @@
 // A "foreign" node does not report to this page (a student's program, for example), so its card shows what the other nodes report about it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import type { Standing } from "../http/contract.ts";
-import { longTest, type ShownState } from "../http/reading.ts";
-import { NodeButtons } from "./actions.tsx";
-import { useClipboard } from "./clipboard.ts";
+import type { Standing } from "../../http/contract.ts";
+import { longTest, type ShownState } from "../../http/reading.ts";
+import { NodeButtons } from "./node-buttons.tsx";
+import { useClipboard } from "../common/clipboard.ts";
 import { describeViolation, Log } from "./log.tsx";
-import { type ForeignNode, network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
-import { Mersenne, TableHead, useRedraw } from "./parts.tsx";
-import { dayAndTime, duration, formatClock, grouped, nodeColour, nowSeconds, plural, shortened, sum, timeSince } from "./words.ts";
+import { type ForeignNode, network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
+import { Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
+import { dayAndTime, duration, formatClock, grouped, nodeColour, nowSeconds, plural, shortened, sum, timeSince } from "../common/format.ts";
 
 const MAX_FIELD_LENGTH = 400;
 const SHOWN_KEY_LENGTH = 8;

@@ -2,11 +2,11 @@
 // A broadcast is either the announcement of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
 import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, type Transmission } from "./broadcast.ts";
-import { network, type ShownLink } from "./network.ts";
-import { Mersenne } from "./parts.tsx";
+import { network, type ShownLink } from "../model/network.ts";
+import { Mersenne } from "../common/ui.tsx";
 import { countCuts, reachableNodes } from "./reachability.ts";
-import { firstCopyOver, type RumourContext } from "./trigger.ts";
-import { grouped, nowSeconds, plural, span } from "./words.ts";
+import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
+import { grouped, nowSeconds, plural, span } from "../common/format.ts";
 
 /** A silent peer is mentioned after this fraction of the eviction timeout. */
 const SILENCE_THRESHOLD = 0.7;

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { encode } from "uqr";
-import "./style/invitation.css";
+import "./invitation.css";
 
 /** The white margin around the code, in modules (the code's squares). Scanners expect four. */
 const BORDER = 4;

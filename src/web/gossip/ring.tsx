@@ -1,9 +1,9 @@
 // The left picture of the gossip view: the nodes in a ring, their links, and the copies of the message that are in transit at the current position of the
 // replay. Nodes and links can be clicked, or operated by keyboard. Their colours come from CSS classes (gossip.css).
 import { type BroadcastProps, hasArrived, hasMissed, informedNodes, progressOf, type ShownNode } from "./broadcast.ts";
-import { network, type ShownLink } from "./network.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "./parts.tsx";
-import { shortened } from "./words.ts";
+import { network, type ShownLink } from "../model/network.ts";
+import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
+import { shortened } from "../common/format.ts";
 
 /** With more nodes than this, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;

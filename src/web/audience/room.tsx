@@ -1,10 +1,10 @@
 // The parts of the live page that invite an audience to join with their phones (--visitors): a dialog with a QR code, and a panel for the projector.
 // The panel compares the network's largest prime with the record primes of history: "This room has reached 1961".
 import { useEffect, useState } from "preact/hooks";
-import type { Host } from "../http/visitors.ts";
+import type { Host } from "../../http/visitors.ts";
 import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
-import { network } from "./network.ts";
-import { Mersenne } from "./parts.tsx";
+import { network } from "../model/network.ts";
+import { Mersenne } from "../common/ui.tsx";
 import { latestRecordReached, Records } from "./records.tsx";
 
 /**

@@ -1,7 +1,7 @@
 // The buttons on a node's card (nodes.tsx). Sleep, Wake up and Reset are commands to the node itself; Kill, Start and cutting a link go to its cluster.
-import { type SendCommand, useCommands } from "./commands.ts";
-import { network } from "./network.ts";
-import type { NodeRecord } from "./node-record.ts";
+import { type SendCommand, useCommands } from "../model/commands.ts";
+import { network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
 
 export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	const { send, error } = useCommands();

@@ -1,8 +1,8 @@
 // The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right. Each node is a row, which is coloured
 // from the moment when the node has the message, and each copy of the message is a line from the sender's row to the receiver's.
 import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "./parts.tsx";
-import { shortened, span } from "./words.ts";
+import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
+import { shortened, span } from "../common/format.ts";
 
 const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
