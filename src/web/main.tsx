@@ -3,15 +3,15 @@
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { ClassTable } from "./audience/class-table.tsx";
-import { followServer } from "./model/event-stream.ts";
+import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
+import { formatDate, joinNames, plural } from "./common/format.ts";
+import { throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
+import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
 import { Nodes } from "./nodes/nodes.tsx";
-import { throttled } from "./common/ui.tsx";
-import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { Search } from "./search/search.tsx";
-import { dayAndTime, listed, plural } from "./common/format.ts";
 import "./common/base.css";
 import "./gossip/gossip.css";
 import "./search/search.css";
@@ -93,7 +93,7 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const notes: string[] = [];
 	/** Adds "Cole asleep", "5 asleep", or just "asleep" if that is true of all nodes. */
 	const addNote = (label: string, affected: readonly NodeRecord[]): void => {
-		const who = affected.length > 2 ? affected.length : listed(affected.map(({ name }) => name));
+		const who = affected.length > 2 ? affected.length : joinNames(affected.map(({ name }) => name));
 		if (affected.length > 0) notes.push(affected.length === nodes.length ? label : `${who} ${label}`);
 	};
 	addNote("asleep", nodesThatAre("asleep"));
@@ -107,13 +107,13 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const [first] = stopped;
 	if (first === undefined) return { alarm: "", summary: `${plural(nodes.length, "node")}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
-	const when = stoppedAt === null ? "" : ` at ${dayAndTime(stoppedAt)}`;
+	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
 	const alarm = stopped.length === 1 ? `${first.name} stopped${when}` : `${stopped.length} of ${nodes.length} nodes stopped`;
 	return { alarm, nodeId: first.id, summary: notes.join(", ") };
 }
 
 const drawNow = (): void => render(<App />, document.getElementById("app")!);
-const draw = throttled(drawNow);
+const draw = throttle(drawNow);
 network.onChange = draw;
 addEventListener("hashchange", drawNow);
 setInterval(draw, REDRAW_INTERVAL_MS);

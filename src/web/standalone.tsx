@@ -3,15 +3,15 @@
 // who opens the same URL sees the same. Only a function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
+import { formatInt, plural } from "./common/format.ts";
+import { throttle } from "./common/ui.tsx";
 import { currentDrafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
 import { FUNCTIONS } from "./exercise/functions.ts";
+import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
 import { FIRST_ID } from "./exercise/trace.ts";
 import { Gossip } from "./gossip/gossip.tsx";
 import { network } from "./model/network.ts";
-import { throttled } from "./common/ui.tsx";
-import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
-import { grouped, plural } from "./common/format.ts";
 import "./common/base.css";
 import "./gossip/gossip.css";
 
@@ -24,7 +24,7 @@ const MENUS = {
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
 		format: (count: number) => plural(count, "hop"),
 	},
-	delay: { label: "A message takes", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${grouped(ms)} ms` },
+	delay: { label: "A message takes", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${formatInt(ms)} ms` },
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];
@@ -134,7 +134,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 	);
 }
 
-const draw = throttled(() => {
+const draw = throttle(() => {
 	const page = cluster === null ? <Exercise /> : <App settings={cluster.settings} error={cluster.error} />;
 	render(page, document.getElementById("app")!);
 });

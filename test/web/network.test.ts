@@ -5,7 +5,7 @@ import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
 import { summarise } from "../../src/web/model/routine-messages.ts";
 import { longTest, readLine, readState, stageWords } from "../../src/http/reading.ts";
-import { dayAndTime, duration, listed, formatCompact, span } from "../../src/web/common/format.ts";
+import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
 const NONSENSE: readonly unknown[] = [null, 5, "x", [], [[]], {}, { peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" }];
 
@@ -180,17 +180,17 @@ describe("a primality test", () => {
 
 describe("formatting", () => {
 	test("rounds times to the precision of an estimate", () => {
-		expect([0.4, 60, 400, 7_200, 200_000].map(duration)).toEqual(["under 1 s", "60 s", "7 min", "2 h", "2 days"]);
-		expect([0.0004, 0.0141, 0.2341, 3.24, 61].map(span)).toEqual(["0 ms", "14 ms", "230 ms", "3.2 s", "61 s"]);
+		expect([0.4, 60, 400, 7_200, 200_000].map(formatDuration)).toEqual(["under 1 s", "60 s", "7 min", "2 h", "2 days"]);
+		expect([0.0004, 0.0141, 0.2341, 3.24, 61].map(formatElapsed)).toEqual(["0 ms", "14 ms", "230 ms", "3.2 s", "61 s"]);
 	});
 
 	test("names the day unless it is today", () => {
 		const now = new Date(2026, 11, 20, 13, 50).getTime() / 1_000;
-		expect([0, 16, 40].map((hours) => dayAndTime(now - 3_600 * hours, now))).toEqual(["13:50", "yesterday 21:50", "18 December 21:50"]);
+		expect([0, 16, 40].map((hours) => formatDate(now - 3_600 * hours, now))).toEqual(["13:50", "yesterday 21:50", "18 December 21:50"]);
 	});
 
 	test("shortens long lists and large numbers", () => {
-		expect([[], ["A"], ["A", "B"], ["A", "B", "C", "D"]].map((names) => listed(names))).toEqual(["", "A", "A and B", "A, B and 2 more"]);
+		expect([[], ["A"], ["A", "B"], ["A", "B", "C", "D"]].map((names) => joinNames(names))).toEqual(["", "A", "A and B", "A, B and 2 more"]);
 		expect([0, 12, 1_234, 23_400, 2e6].map(formatCompact)).toEqual(["0", "12", "1,234", "23.4k", "2M"]);
 	});
 

@@ -1,7 +1,7 @@
 // The part of the live page that a teacher projects in a class (`gimps-node class`): the command that students type to join, and each student's progress.
-import { network, type ShownStudent } from "../model/network.ts";
-import { Mersenne, TableHead } from "../common/ui.tsx";
 import { timeSince } from "../common/format.ts";
+import { Mersenne, TableHead } from "../common/ui.tsx";
+import { network, type ShownStudent } from "../model/network.ts";
 
 export function ClassTable({ invitation, students }: { readonly invitation: string; readonly students: readonly ShownStudent[] }) {
 	const primesOf = (id: number) =>

@@ -1,6 +1,6 @@
 // Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and the phones (join/phone.tsx) show them as a timeline,
 // on which an audience sees which year its network has caught up with.
-import { grouped } from "../common/format.ts";
+import { formatInt } from "../common/format.ts";
 import "./records.css";
 
 interface HistoricPrime {
@@ -52,7 +52,7 @@ export function Records({ largest }: { readonly largest: number }) {
 				<li key={year} class={exponent <= largest ? "reached" : undefined}>
 					<b>{year}</b>
 					<span>{by}</span>
-					<span class="sr-only">{`, 2 to the power of ${grouped(exponent)}, minus 1: ${exponent <= largest ? "reached" : "not reached yet"}`}</span>
+					<span class="sr-only">{`, 2 to the power of ${formatInt(exponent)}, minus 1: ${exponent <= largest ? "reached" : "not reached yet"}`}</span>
 				</li>
 			))}
 		</ol>

@@ -4,7 +4,7 @@
 const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 /** Rounds, and groups the digits: "21,701". */
-export function grouped(value: number): string {
+export function formatInt(value: number): string {
 	return INTEGER_FORMAT.format(value);
 }
 
@@ -13,11 +13,11 @@ export function formatCompact(value: number): string {
 	if (value >= 1e9) return `${Number((value / 1e9).toPrecision(3))}G`;
 	if (value >= 1e6) return `${Number((value / 1e6).toPrecision(3))}M`;
 	if (value >= 1e4) return `${Number((value / 1e3).toPrecision(3))}k`;
-	return value >= 100 || Number.isInteger(value) ? grouped(value) : String(Number(value.toPrecision(2)));
+	return value >= 100 || Number.isInteger(value) ? formatInt(value) : String(Number(value.toPrecision(2)));
 }
 
 /** A rough duration: "under 1 s", "7 min", "2 days". */
-export function duration(seconds: number): string {
+export function formatDuration(seconds: number): string {
 	if (!Number.isFinite(seconds)) return "unknown";
 	if (seconds < 1) return "under 1 s";
 	if (seconds < 90) return `${Math.round(seconds)} s`;
@@ -27,15 +27,15 @@ export function duration(seconds: number): string {
 }
 
 export function timeSince(unixSeconds: number): string {
-	return duration(nowSeconds() - unixSeconds);
+	return formatDuration(nowSeconds() - unixSeconds);
 }
 
 /** A measured duration, with more precision below 10 s: "14 ms", "3.2 s". */
-export function span(seconds: number): string {
+export function formatElapsed(seconds: number): string {
 	if (seconds < 0.1) return `${Math.round(seconds * 1_000)} ms`;
 	if (seconds < 1) return `${Math.round(seconds * 100) * 10} ms`;
 	if (seconds < 10) return `${Number(seconds.toFixed(1))} s`;
-	return duration(seconds);
+	return formatDuration(seconds);
 }
 
 const CLOCK_FORMAT = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
@@ -49,7 +49,7 @@ export function formatClock(unixSeconds: number): string {
 }
 
 /** "13:50" */
-export function hourAndMinute(unixSeconds: number): string {
+export function formatMinute(unixSeconds: number): string {
 	return MINUTE_FORMAT.format(unixSeconds * 1_000);
 }
 
@@ -58,17 +58,21 @@ export function nowSeconds(): number {
 	return Math.floor(Date.now() / 1_000);
 }
 
+export function secondsUntil(unixSeconds: number): number {
+	return Math.max(0, Math.ceil(unixSeconds - nowSeconds()));
+}
+
 /** "13:50", "yesterday 22:10", "3 December 22:10". Both arguments are Unix seconds. */
-export function dayAndTime(at: number, now: number = nowSeconds()): string {
+export function formatDate(at: number, now: number = nowSeconds()): string {
 	const midnight = new Date(now * 1_000).setHours(0, 0, 0, 0);
-	const time = hourAndMinute(at);
+	const time = formatMinute(at);
 	if (at * 1_000 >= midnight) return time;
 	return at * 1_000 >= midnight - DAY_MS ? `yesterday ${time}` : `${DAY_FORMAT.format(at * 1_000)} ${time}`;
 }
 
 /** "1 node", "12 nodes" */
 export function plural(count: number, noun: string): string {
-	return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
+	return `${formatInt(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** Missing values count as 0. */
@@ -77,12 +81,12 @@ export function sum(values: readonly (number | null)[]): number {
 }
 
 /** "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */
-export function listed(names: readonly string[], maxNames = 3): string {
+export function joinNames(names: readonly string[], maxNames = 3): string {
 	const shown = names.length > maxNames ? [...names.slice(0, maxNames - 1), `${names.length - maxNames + 1} more`] : names;
 	return shown.length < 2 ? (shown[0] ?? "") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
-export function shortened(name: string, maxLength: number): string {
+export function truncate(name: string, maxLength: number): string {
 	return name.length > maxLength ? `${name.slice(0, maxLength - 1)}\u2026` : name;
 }
 

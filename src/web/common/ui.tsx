@@ -1,7 +1,7 @@
 // Small components, hooks and rendering helpers that several views and pages share.
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { grouped } from "./format.ts";
+import { formatInt } from "./format.ts";
 
 /** The height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
 export const PICTURE_HEIGHT = 480;
@@ -20,10 +20,10 @@ export function Mersenne({ exponent }: { readonly exponent: number }) {
 	return (
 		<span class="mersenne">
 			<span aria-hidden="true">
-				2<sup>{grouped(exponent)}</sup>
+				2<sup>{formatInt(exponent)}</sup>
 				{" \u2212 1"}
 			</span>
-			<span class="sr-only">{`two to the power of ${grouped(exponent)}, minus 1`}</span>
+			<span class="sr-only">{`two to the power of ${formatInt(exponent)}, minus 1`}</span>
 		</span>
 	);
 }
@@ -103,7 +103,7 @@ export function useAnimationFrames(isRunning: boolean, onFrame: (elapsedMs: numb
 }
 
 /** Returns a function that schedules a call of `draw`. Frequent requests are combined, and a hidden page is not drawn. */
-export function throttled(draw: () => void): () => void {
+export function throttle(draw: () => void): () => void {
 	let isScheduled = false;
 	let earliest = 0;
 	const run = () => {

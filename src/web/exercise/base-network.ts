@@ -1,19 +1,17 @@
 // Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every message with the visitor's function `respond`.
 // They run only the base protocol (src/protocol/base). A node can reach exactly the peers on its list and nothing reconnects it, so every omission in the
 // function becomes visible. The result is a Trace, which the page plays back.
-import type { Respond } from "../../protocol/respond.ts";
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { respondBy } from "../../protocol/custom-respond.ts";
+import type { Respond } from "../../protocol/respond.ts";
 import { exponentsAbove, isKnown } from "../../search/exponents.ts";
 import { Clock, Timer } from "../../simulation/clock.ts";
 import { Chance } from "../../simulation/random.ts";
-import { FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, type Trace, type Transmission } from "./trace.ts";
+import { DURATION_MS, FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, type Trace, type Transmission } from "./trace.ts";
 
-/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
-const DURATION_MS = 45_000;
 /** Slow enough for the visitor to see a message travel. */
 const DELAY_RANGE_MS = [250, 900] as const;
 /** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
@@ -91,7 +89,7 @@ export function simulateNetwork(respond: Respond): Trace {
 	});
 	for (const { start } of nodes) start();
 	while (!isFlooded() && clock.now < DURATION_MS) if (!clock.step()) break;
-	return { durationMs: DURATION_MS, messages, peerChanges, largestPrimes, floodedAt: isFlooded() ? clock.now : null };
+	return { messages, peerChanges, largestPrimes, floodedAt: isFlooded() ? clock.now : null };
 }
 
 function nextKnownPrime(above: number): number {

@@ -103,10 +103,11 @@ function toggleComment(text: string, comment: string): string {
 
 function* highlight(line: string, tokens: RegExp) {
 	let from = 0;
-	for (const { 0: text, 1: comment, 2: string, index } of line.matchAll(tokens)) {
-		yield line.slice(from, index);
-		yield <i class={comment !== undefined ? "comment" : string !== undefined ? "string" : "keyword"}>{text}</i>;
-		from = index + text.length;
+	for (const match of line.matchAll(tokens)) {
+		const [text, comment, string] = match;
+		yield line.slice(from, match.index);
+		yield <i class={(comment && "comment") || (string && "string") || "keyword"}>{text}</i>;
+		from = match.index + text.length;
 	}
 	yield line.slice(from);
 }

@@ -3,7 +3,7 @@
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useClipboard } from "../common/clipboard.ts";
-import { classes, prefersReducedMotion, useAnimationFrames, useRedraw } from "../common/ui.tsx";
+import { classes, prefersReducedMotion, useAnimationFrames, useDrawingSize, useRedraw } from "../common/ui.tsx";
 import { currentDrafts, type Drafts, saveDrafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import { applyStep, FUNCTIONS, type Language, mistaken, solved } from "./functions.ts";
@@ -11,7 +11,7 @@ import { describeError, describeFailure, headlineOf } from "./headline.ts";
 import { drawNetwork, drawTimeline } from "./picture.ts";
 import { NOT_CHECKED, RULES, type Verdict } from "./rules.ts";
 import { type Attempt, type Failure, Runner } from "./runner.ts";
-import type { Trace } from "./trace.ts";
+import { DURATION_MS, type Trace } from "./trace.ts";
 import type { Result } from "./worker.ts";
 import "./exercise.css";
 
@@ -28,7 +28,7 @@ const DEFAULT_INTRO = (
 );
 const DEFAULT_NEXT_STEP = <a href="#nodes=100&links=4&function=own">Run 100 complete nodes with it</a>;
 
-/** A class (join/student.tsx) sets these. The callbacks are those of the first rendering. */
+/** Only a student's page (join/student.tsx) sets these. Later changes of the callbacks are ignored. */
 interface ExerciseProps {
 	/** Shown above the headline. */
 	readonly intro?: ComponentChild;
@@ -153,18 +153,15 @@ function NetworkPlayer({ trace, label }: { readonly trace: Trace | null; readonl
 	const timeline = useRef<HTMLCanvasElement>(null);
 	const [isPlaying, setPlaying] = useState(() => !prefersReducedMotion());
 	const [time, setTime] = useState(isPlaying ? 0 : STILL_TIME_MS);
-	const redraw = useRedraw();
-	const durationMs = trace?.durationMs ?? 1;
-	useAnimationFrames(isPlaying && trace !== null, (elapsedMs) => setTime((current) => (current + elapsedMs * PLAYBACK_SPEED) % durationMs));
+	// Makes the component render again when its width changes.
+	const { box } = useDrawingSize();
+	useAnimationFrames(isPlaying && trace !== null, (elapsedMs) =>
+		setTime((current) => (current + elapsedMs * PLAYBACK_SPEED) % DURATION_MS),
+	);
 	const seek = (target: number): void => {
 		setPlaying(false);
 		setTime(target);
 	};
-	useEffect(() => {
-		const observer = new ResizeObserver(redraw);
-		observer.observe(network.current!);
-		return () => observer.disconnect();
-	}, []);
 	useLayoutEffect(() => {
 		if (trace === null) return;
 		drawNetwork(network.current!, trace, time);
@@ -173,11 +170,11 @@ function NetworkPlayer({ trace, label }: { readonly trace: Trace | null; readonl
 	return (
 		<section class="network" aria-label="The network">
 			<canvas ref={network} class="nodes" role="img" aria-label={label} />
-			<div class="timeline">
+			<div ref={box} class="timeline">
 				<canvas ref={timeline} aria-hidden="true" />
 				<input
 					type="range"
-					max={durationMs}
+					max={DURATION_MS}
 					step="50"
 					value={time}
 					aria-label="Time"

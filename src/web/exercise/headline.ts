@@ -1,8 +1,8 @@
 // The sentences with which the exercise describes a run of the visitor's function: what it did to the network, or why it failed.
 import { defaultName } from "../../common/node-names.ts";
-import { grouped, sum } from "../common/format.ts";
+import { formatInt, sum } from "../common/format.ts";
 import type { Failure } from "./runner.ts";
-import { connectedCounts, FIRST_ID, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./trace.ts";
+import { connectedCounts, DURATION_MS, FIRST_ID, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./trace.ts";
 import type { FunctionError, Result } from "./worker.ts";
 
 /** Primes that were found less than this long before the end are left out, because they had no time to spread. */
@@ -10,9 +10,9 @@ const MIN_SPREAD_MS = 4_000;
 
 /** The hint tells a beginner what to do first. */
 export function headlineOf({ trace, verdicts, errors }: Result, hint: string): readonly [title: string, caption: string] {
-	const primes = spreadOfPrimes(trace).filter(({ at }) => at < trace.durationMs - MIN_SPREAD_MS);
+	const primes = spreadOfPrimes(trace).filter(({ at }) => at < DURATION_MS - MIN_SPREAD_MS);
 	if (trace.floodedAt !== null) {
-		const traffic = `${grouped(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
+		const traffic = `${formatInt(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
 		return ["They drown in copies.", `${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them brought news.`];
 	}
 	if ((connectedCounts(trace).at(-1)?.count ?? 0) < NODE_COUNT / 2)
@@ -24,7 +24,7 @@ export function headlineOf({ trace, verdicts, errors }: Result, hint: string): r
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
 	if (reached < others - 1)
 		return ["They stay in touch, but news does not travel.", `A new prime reaches ${reached} of ${others} other nodes.`];
-	const cost = `It takes ${grouped(messages)} messages to tell ${reached} others about a prime.`;
+	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
 	const unmet = verdicts.filter(({ standing }) => standing !== "holds").length;
 	if (unmet > 0) return ["They gossip.", `${unmet === 1 ? "One rule is" : `${unmet} rules are`} not met yet. ${cost}`];
 	return [`Your function runs a network of ${NODE_COUNT}.`, cost];

@@ -1,7 +1,7 @@
 // Draws the two canvases of the exercise from a Trace: the network at one moment of virtual time, and the timeline of the whole run below it.
 import { defaultName } from "../../common/node-names.ts";
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
-import { connectedCounts, FIRST_ID, NODE_COUNT, spreadOfPrimes, type Trace } from "./trace.ts";
+import { connectedCounts, DURATION_MS, FIRST_ID, NODE_COUNT, spreadOfPrimes, type Trace } from "./trace.ts";
 
 /** After an eviction the line to the peer turns red, and fades out over this time. */
 const EVICTION_FADE_MS = 2_500;
@@ -73,12 +73,12 @@ export function drawTimeline(element: HTMLCanvasElement, trace: Trace, time: num
 	const canvas = new Canvas(element);
 	const { context, width, height } = canvas;
 	const bottom = height - 16;
-	const pointAt = (at: number, share: number): Point => ({ x: (at / trace.durationMs) * width, y: bottom - share * (bottom - 8) });
+	const pointAt = (at: number, share: number): Point => ({ x: (at / DURATION_MS) * width, y: bottom - share * (bottom - 8) });
 	const steps = connectedCounts(trace);
 	context.beginPath();
 	for (const [index, { at, count }] of steps.entries()) {
 		const topLeft = pointAt(at, count / NODE_COUNT);
-		const bottomRight = pointAt(steps[index + 1]?.at ?? trace.floodedAt ?? trace.durationMs, 0);
+		const bottomRight = pointAt(steps[index + 1]?.at ?? trace.floodedAt ?? DURATION_MS, 0);
 		context.rect(topLeft.x, topLeft.y, bottomRight.x - topLeft.x, bottomRight.y - topLeft.y);
 	}
 	context.fillStyle = canvas.colour("line");
@@ -88,7 +88,7 @@ export function drawTimeline(element: HTMLCanvasElement, trace: Trace, time: num
 		canvas.line(pointAt(at, 0), top, `node-${finder}`, 2);
 		canvas.disc(top, 3.5, `node-${finder}`);
 	}
-	for (let at = 0; at < trace.durationMs; at += 10_000)
+	for (let at = 0; at < DURATION_MS; at += 10_000)
 		canvas.text(`${at / 1_000} s`, { ...pointAt(at, 0), y: height - 6 }, "ink-soft", "11px", at === 0 ? "left" : "center");
 	canvas.line(pointAt(time, 0), { ...pointAt(time, 0), y: 0 }, "ink", 2);
 }

@@ -5,7 +5,7 @@ import type { PythonFiles } from "./load-function.ts";
 let files: Promise<PythonFiles> | undefined;
 
 /** null for JavaScript, which needs no files. */
-export async function filesFor(language: Language): Promise<PythonFiles | null> {
+export async function loadInterpreter(language: Language): Promise<PythonFiles | null> {
 	if (language !== "py") return null;
 	files ??= loadFiles();
 	// After a failure the next request tries again.

@@ -6,7 +6,7 @@
 import type { Message } from "../../protocol/respond.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Language } from "./functions.ts";
-import { filesFor } from "./python-files.ts";
+import { loadInterpreter } from "./python-files.ts";
 import type { Report, Result } from "./worker.ts";
 
 /** The browser reports a syntax error within this time, if at all. */
@@ -62,7 +62,7 @@ export class Runner {
 		this.#current = { attempt, traceFrom, calls: 0, lastMessage: null };
 		this.#waiting = null;
 		try {
-			const python = await filesFor(attempt.language);
+			const python = await loadInterpreter(attempt.language);
 			if (this.#current?.attempt === attempt) this.#worker.send({ type: "try", source: { code: attempt.code, python }, traceFrom });
 		} catch (error) {
 			this.#finish({ type: "load-error", reason: (error as Error).message, line: null });

@@ -1,13 +1,13 @@
 // Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model the same events as the server of a real cluster, and
 // accepts the commands to start a rumour and to cut or restore a link. The nodes themselves are simulated in a worker (rumour-network.ts).
 import { fieldsOf } from "../../http/schema.ts";
+import { linkKey, network } from "../model/network.ts";
 import { currentDrafts } from "./drafts.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import { describeError } from "./headline.ts";
-import { filesFor } from "./python-files.ts";
+import { loadInterpreter } from "./python-files.ts";
 import type { Settings } from "./rumour-network.ts";
 import type { Report } from "./worker.ts";
-import { linkKey, network } from "../model/network.ts";
 
 export interface ClusterSettings extends Settings {
 	/** Whether the nodes run the function that the visitor wrote in the exercise. */
@@ -60,7 +60,7 @@ export class SimulatedCluster {
 
 	async #start(): Promise<void> {
 		const { language, ...codes } = currentDrafts();
-		const source = this.settings.usesVisitorsFunction ? { code: codes[language], python: await filesFor(language) } : null;
+		const source = this.settings.usesVisitorsFunction ? { code: codes[language], python: await loadInterpreter(language) } : null;
 		// The visitor may have left this network while Python was loading.
 		if (this.#phase === "ended") return;
 		this.#phase = "running";

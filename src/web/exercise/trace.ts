@@ -4,9 +4,10 @@
 /** The id of node 0. */
 export const FIRST_ID = 5_001;
 export const NODE_COUNT = 12;
+/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
+export const DURATION_MS = 45_000;
 
 export interface Trace {
-	readonly durationMs: number;
 	/** In the order in which they were sent. */
 	readonly messages: readonly Transmission[];
 	readonly peerChanges: readonly PeerChange[];

@@ -1,12 +1,12 @@
 // The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is being replayed, and a notice about silent or lying peers.
 // A broadcast is either the announcement of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
-import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, type Transmission } from "./broadcast.ts";
-import { network, type ShownLink } from "../model/network.ts";
+import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
+import { network, type ShownLink } from "../model/network.ts";
+import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, type Transmission } from "./broadcast.ts";
 import { countCuts, reachableNodes } from "./reachability.ts";
 import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
-import { grouped, nowSeconds, plural, span } from "../common/format.ts";
 
 /** A silent peer is mentioned after this fraction of the eviction timeout. */
 const SILENCE_THRESHOLD = 0.7;
@@ -42,7 +42,7 @@ export function captionOf(props: CaptionProps): Caption {
 	if (!broadcast.isRumour) return describePrime(broadcast, nodes);
 	const informed = new Set(informedNodes(broadcast, position));
 	const missed = nodes.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id)).map(({ id }) => id);
-	const headline = `Reached ${grouped(informed.size)} of ${grouped(informed.size + missed.length)} nodes`;
+	const headline = `Reached ${formatInt(informed.size)} of ${formatInt(informed.size + missed.length)} nodes`;
 	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
 	const inTransit = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
 	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
@@ -90,7 +90,7 @@ function describeNewLink({ a, b, dialler }: ShownLink): string {
 /** The caption for a rumour that reached every node. */
 function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionProps): Caption {
 	const { transmissions, firstCopies } = broadcast;
-	const reachedAll = `reached all ${grouped(firstCopies.size)} nodes`;
+	const reachedAll = `reached all ${formatInt(firstCopies.size)} nodes`;
 	if (context.kind === "new link")
 		return { headline: `It ${reachedAll} again`, emphasis: describeNewLink(context.link), detail: "No server told it to." };
 	if (context.kind === "cut" && context.previous !== null)
@@ -101,7 +101,7 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 		duplicates === 0
 			? "Each message reached a new node."
 			: [`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `, <dfn>duplicates</dfn>, "."];
-	const emphasis = `It ${reachedAll} in ${span(lastMs / 1_000)}.`;
+	const emphasis = `It ${reachedAll} in ${formatElapsed(lastMs / 1_000)}.`;
 	if (network.cluster === null) return { headline: `It ${reachedAll}`, emphasis, detail: cost };
 	const cuts = network.cluster.cut.length;
 	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut so far: try another.`;
@@ -147,7 +147,7 @@ function describePartition(links: readonly ShownLink[], cuts: number, informed: 
 	const cutOff = informed.length < missed.length ? informed : missed;
 	const names = cutOff.length > 3 ? plural(cutOff.length, "node") : network.namesOf(cutOff);
 	const canReconnect = missed.some((a) => informed.some((b) => !network.isCut(a, b)));
-	const outlook = canReconnect ? "But an isolated node looks for new neighbours \u2026" : "Every possible connection is cut.";
+	const outlook = canReconnect ? "But an isolated node looks for new neighbours \u2026" : "No link is left that could reconnect them.";
 	return {
 		// The cuts may come from a shared URL, or from another user of the cluster.
 		headline: network.hasUserCut ? `You cut off ${names}` : `${names} ${cutOff.length === 1 ? "is" : "are"} cut off`,
@@ -162,7 +162,7 @@ function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): strin
 	if (countCuts(links, cuts - 1).partitioning > 0) return "It can be done with fewer. ";
 	const { all, partitioning } = countCuts(links, cuts);
 	const verb = partitioning === 1 ? "works" : "work";
-	return `That is the minimum: of ${grouped(all)} ways to cut ${plural(cuts, "link")}, ${partitioning} ${verb}. `;
+	return `That is the minimum: of ${formatInt(all)} ways to cut ${plural(cuts, "link")}, ${partitioning} ${verb}. `;
 }
 
 /** The caption for a prime: who found it, and how many nodes have confirmed it. */

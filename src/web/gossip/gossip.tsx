@@ -7,17 +7,17 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { findKey, RUMOUR } from "../../http/finds.ts";
 import { hasNumbers } from "../../http/schema.ts";
-import { type Broadcast, type BroadcastProps, broadcastOf, type ShownNode } from "./broadcast.ts";
-import { captionOf, Explanation, peerNotice } from "./captions.tsx";
+import { formatDate } from "../common/format.ts";
+import { Mersenne, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network, type ShownLink } from "../model/network.ts";
-import { Mersenne, useRedraw } from "../common/ui.tsx";
+import { type Broadcast, type BroadcastProps, broadcastOf, type ShownNode } from "./broadcast.ts";
+import { captionOf, Explanation, peerNotice } from "./captions.tsx";
 import { reachableNodes } from "./reachability.ts";
 import { type Replay, useReplay } from "./replay.ts";
 import { type NodeAction, Ring } from "./ring.tsx";
-import { SpaceTimeDiagram } from "./space-time.tsx";
 import { type Cause, CLICK, findBridge, findFallback, useNewLinks, useRumourContext } from "./rumour-context.ts";
-import { dayAndTime } from "../common/format.ts";
+import { SpaceTimeDiagram } from "./space-time.tsx";
 
 /** The wait between a cut and the next rumour, so that the cut has reached every node. */
 const CUT_DELAY_MS = 150;
@@ -168,7 +168,7 @@ function PrimeControls({ broadcast, running, onSelect }: PrimeControlsProps) {
 	const newer = finds[index + 1];
 	return (
 		<>
-			<span>{`found ${dayAndTime(broadcast.find.found)}`}</span>
+			<span>{`found ${formatDate(broadcast.find.found)}`}</span>
 			<button disabled={older === undefined} onClick={() => onSelect(findKey(older!))}>
 				Older
 			</button>

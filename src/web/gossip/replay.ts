@@ -2,9 +2,9 @@
 // 0 (the message is sent) to 1 (the last copy has arrived).
 import { useRef, useState } from "preact/hooks";
 import { findKey } from "../../http/finds.ts";
-import type { Broadcast } from "./broadcast.ts";
-import { network } from "../model/network.ts";
 import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";
+import { network } from "../model/network.ts";
+import type { Broadcast } from "./broadcast.ts";
 
 const REPLAY_MS = 3_400;
 /** Positions that are closer than this count as equal. */

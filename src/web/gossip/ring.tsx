@@ -1,9 +1,9 @@
 // The left picture of the gossip view: the nodes in a ring, their links, and the copies of the message that are in transit at the current position of the
 // replay. Nodes and links can be clicked, or operated by keyboard. Their colours come from CSS classes (gossip.css).
-import { type BroadcastProps, hasArrived, hasMissed, informedNodes, progressOf, type ShownNode } from "./broadcast.ts";
-import { network, type ShownLink } from "../model/network.ts";
+import { truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
-import { shortened } from "../common/format.ts";
+import { network, type ShownLink } from "../model/network.ts";
+import { type BroadcastProps, hasArrived, hasMissed, informedNodes, progressOf, type ShownNode } from "./broadcast.ts";
 
 /** With more nodes than this, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
@@ -164,7 +164,7 @@ interface RingNodeProps {
 function RingNode({ node, className, status, isOriginator, isTabStop, action, layout }: RingNodeProps) {
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
-	const name = shortened(node.name, layout.maxNameLength);
+	const name = truncate(node.name, layout.maxNameLength);
 	// The name goes on the outer side of the node, or below a single node. Spokes on the left are turned round so that they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
 	const isLeft = dx < -0.01;

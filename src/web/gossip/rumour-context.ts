@@ -2,8 +2,8 @@
 // view starts another one at the same node. The functions here find out what the cut changed, so that the captions and pictures can point to it.
 import { useRef } from "preact/hooks";
 import { findKey } from "../../http/finds.ts";
-import { type Broadcast, broadcastOf, type Transmission } from "./broadcast.ts";
 import { network, type ShownLink } from "../model/network.ts";
+import { type Broadcast, broadcastOf, type Transmission } from "./broadcast.ts";
 import { reachableNodes } from "./reachability.ts";
 
 /** Why a rumour was started: the user clicked a node, cut a link or restored one, or the nodes opened a new link. */

@@ -1,8 +1,8 @@
 // The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right. Each node is a row, which is coloured
 // from the moment when the node has the message, and each copy of the message is a line from the sender's row to the receiver's.
-import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
+import { formatElapsed, truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
-import { shortened, span } from "../common/format.ts";
+import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
 
 const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
@@ -18,7 +18,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const { broadcast, position, nodes, fallback } = props;
 	const { box, width, svgSize } = useDrawingSize();
 	const isNarrow = width < NARROW_WIDTH;
-	const names = new Map(nodes.map(({ id, name }) => [id, shortened(name, isNarrow ? 12 : 16)]));
+	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 12 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
 	// The rows: first the nodes that received the message, in that order, then the others that could have.
 	const present = nodes.filter(({ absence, wasPresent }) => absence === "" && wasPresent).map(({ id }) => id);
@@ -51,7 +51,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 		const firstCopy = broadcast?.firstCopies.get(id);
 		const receivedAt = firstCopy === null ? 0 : (firstCopy?.end ?? Infinity);
 		const hasReceived = receivedAt <= position;
-		const arrival = firstCopy == null ? "start" : span(Math.max(1, firstCopy.arrivedMs) / 1_000);
+		const arrival = firstCopy == null ? "start" : formatElapsed(Math.max(1, firstCopy.arrivedMs) / 1_000);
 		return (
 			<g key={id} data-received={hasReceived ? id : undefined}>
 				{hasReceived && (
@@ -83,7 +83,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 				{width > 0 && (
 					<>
 						<text class="soft" x={isNarrow ? left : Math.max(0, Math.min(left, width - TITLE_WIDTH))} y={12}>
-							When each node received it{isNarrow ? "" : ". Lines are messages; grey ones are duplicates."}
+							When each node received it{isNarrow ? "" : ". Lines are messages, grey if duplicates."}
 						</text>
 						<Memo stamp={`${width} ${ids.length} ${left}`} draw={drawRowLines} />
 						{Object.entries(paths).map(([name, d]) => (

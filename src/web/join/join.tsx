@@ -63,7 +63,7 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 						name="name"
 						required
 						maxLength={MAX_NAME_LENGTH}
-						autocomplete="nameFromUrl-name"
+						autocomplete="given-name"
 						value={name}
 						onInput={({ currentTarget }) => setName(currentTarget.value)}
 					/>

@@ -1,5 +1,5 @@
 // The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out the nodes that it reaches only indirectly.
-import { shortened } from "../common/format.ts";
+import { truncate } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
@@ -34,32 +34,26 @@ export function Neighbours({ node, broadcast }: NeighboursProps) {
 	const outerPoints = placeOnEllipse(distant, 152, 112, distant.length % 2 === 0 ? 0.5 : 0);
 	const isInformed = (id: number): boolean => broadcast !== null && (broadcast.from === id || broadcast.sentTo.includes(id));
 	const label = innerPoints.length === 0 ? "no neighbours yet" : `connected to ${innerPoints.map(({ id }) => node.nameOf(id)).join(", ")}`;
+	// The name goes above or below the node, whichever faces away from the centre.
+	const drawNode = ({ id, x, y }: (typeof innerPoints)[number], radius: number, className: string) => (
+		<g key={id} class={className}>
+			<circle cx={x} cy={y} r={radius} />
+			<text x={x} y={y < CENTRE_Y ? y - radius - 5 : y + radius + 14}>
+				{truncate(node.nameOf(id), MAX_NAME_LENGTH)}
+			</text>
+		</g>
+	);
 	return (
 		<svg class="neighbours" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={`Your node, ${label}`}>
 			{innerPoints.map(({ id, x, y }) => (
-				<line key={id} class={isInformed(id) ? "informed" : undefined} x1={CENTRE_X} y1={CENTRE_Y} x2={x} y2={y} />
+				<line class={isInformed(id) ? "informed" : undefined} x1={CENTRE_X} y1={CENTRE_Y} x2={x} y2={y} />
 			))}
-			{outerPoints.map(({ id, x, y }) => (
-				<g key={id} class="far">
-					<circle cx={x} cy={y} r="5" />
-					<text x={x} y={y < CENTRE_Y ? y - 9 : y + 17}>
-						{shortened(node.nameOf(id), MAX_NAME_LENGTH)}
-					</text>
-				</g>
-			))}
-			{innerPoints.map(({ id, x, y }) => (
-				<g key={id} class={isInformed(id) ? "informed" : undefined}>
-					<circle cx={x} cy={y} r="12" />
-					{/* The name goes on the side that faces away from the centre. */}
-					<text x={x} y={y < CENTRE_Y ? y - 18 : y + 27}>
-						{shortened(node.nameOf(id), MAX_NAME_LENGTH)}
-					</text>
-				</g>
-			))}
+			{outerPoints.map((point) => drawNode(point, 5, "distant"))}
+			{innerPoints.map((point) => drawNode(point, 12, isInformed(point.id) ? "informed" : ""))}
 			<g class={broadcast === null ? "own" : "own informed"}>
 				<circle cx={CENTRE_X} cy={CENTRE_Y} r={OWN_RADIUS} />
 				<text x={CENTRE_X} y={CENTRE_Y + 1}>
-					{shortened(node.name, MAX_NAME_LENGTH)}
+					{truncate(node.name, MAX_NAME_LENGTH)}
 				</text>
 				<text class="you" x={CENTRE_X} y={CENTRE_Y + 17}>
 					you

@@ -123,7 +123,7 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			clock,
 			connections: createConnections(url, name, id),
 			storage: {
-				write: (records, _isDurable, done) => void storage.store(records).then(() => done(null), done),
+				write: (records, _isDurable, onWritten) => void storage.store(records).then(() => onWritten(null), onWritten),
 				"read-batches": (request) => feed({ type: "batches-read", id: request.id, ...storage.readBatches(request.wants) }),
 			},
 			engine: {

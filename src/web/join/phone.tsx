@@ -4,15 +4,15 @@ import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { RUMOUR } from "../../http/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
-import { Mersenne, useRedraw } from "../common/ui.tsx";
 import { HISTORY, latestRecordReached, Records, TIMED_EXPONENT } from "../audience/records.tsx";
-import { duration, grouped, listed, span } from "../common/format.ts";
+import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";
+import { Mersenne, useRedraw } from "../common/ui.tsx";
 import type { BrowserNode } from "./browser-node.ts";
 import { Neighbours } from "./neighbours.tsx";
 import type { NodeStatus } from "./node-worker.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
-const COLOURED_MS = 2_500;
+const FLASH_MS = 2_500;
 /** For this long the headline is about the broadcast. */
 const HEADLINE_MS = 8_000;
 
@@ -20,12 +20,12 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	node.onChange = useRedraw();
 	const { peers, broadcast } = node.status;
 	const url = new URL(".", location.href).href;
-	const isColoured = useIsRecent(broadcast?.key, COLOURED_MS);
+	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
 	const colourClass = broadcast?.exponent === RUMOUR ? "rumour" : "prime";
 	const [title, caption] = broadcast !== null && isRecent ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
-		<main class={isColoured ? `phone ${colourClass}` : "phone"}>
+		<main class={isFlashing ? `phone ${colourClass}` : "phone"}>
 			<div class="headline" role="status">
 				<h1>{title}</h1>
 				<p class="caption">{caption}</p>
@@ -61,14 +61,14 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
 	const { peers } = node.status;
-	const neighbours = listed(peers.map((id) => node.nameOf(id)));
+	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
 	const caption = `This device is a node of a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
 }
 
 function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [title: string, caption: ComponentChild] {
 	const { exponent, originator, from, sentTo } = broadcast;
-	const receivers = listed(sentTo.map((id) => node.nameOf(id)));
+	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
 	const passedOn = sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
 	if (exponent === RUMOUR) return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	const prime = <Mersenne exponent={exponent} />;
@@ -80,7 +80,7 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 	return isOwnFind && seconds !== null;
 }
 
-/** Tells the story of a historic prime, and how long this device took for it. That is the latest one that it found, or else the benchmark's. */
+/** Shows a historic prime, and how long this device took to test it: the latest such prime that this node found, or else the one of the benchmark. */
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;
 	const ownFind = primes.findLast((prime) => wasFoundDuringVisit(prime) && HISTORY.some(({ exponent }) => exponent === prime.exponent));
@@ -92,7 +92,7 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 			{record !== undefined && seconds !== null && (
 				<p>
 					<b class="year">{record.year}</b> <Mersenne exponent={record.exponent} />: {record.story}{" "}
-					<b>{`Your device: ${seconds < 0.001 ? "less than a millisecond" : span(seconds)}.`}</b>
+					<b>{`Your device: ${seconds < 0.001 ? "less than a millisecond" : formatElapsed(seconds)}.`}</b>
 				</p>
 			)}
 			{reached !== undefined && <p class="soft">{`Together you have reached ${reached.year}.`}</p>}
@@ -104,15 +104,16 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 function Work({ node }: { readonly node: BrowserNode }) {
 	const { testing, testCount, primes } = node.status;
 	const found = primes.filter(wasFoundDuringVisit).length;
-	const totals = testCount === 0 ? "" : ` ${grouped(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
-	if (node.pauseReason !== "") return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages still pass.${totals}`}</p>;
+	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
+	if (node.pauseReason !== "")
+		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;
 	if (testing === null) return <p class="work">{`Your node is waiting for its next test.${totals}`}</p>;
-	const timeLeft = testing.secondsToGo >= 1 ? `, ${duration(testing.secondsToGo)} to go` : "";
+	const timeLeft = testing.secondsToGo >= 1 ? `, ${formatDuration(testing.secondsToGo)} to go` : "";
 	return (
 		<p class="work">
 			Your node is testing <Mersenne exponent={testing.exponent} />
 			{`${timeLeft}.${totals}`}
-			<progress aria-label="Test" max="1" value={testing.done} />
+			<progress aria-label="Test" value={testing.done} />
 		</p>
 	);
 }

@@ -43,7 +43,7 @@ export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }
 
-/** A browser has no back-pressure, rate limits or bans for its links, so these outputs need no real handling. */
+/** A node in a browser applies no back-pressure, rate limits or bans to its links, so these outputs need no real handling. */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),
 	trust: () => {},

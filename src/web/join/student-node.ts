@@ -3,8 +3,8 @@
 // src/lab/programs/messages.ts). After an interruption it reconnects, and gets the same node id again.
 import type { FromClass, FromStudent, LinkEvent } from "../../lab/programs/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
-import { Watchdog } from "../exercise/watchdog.ts";
 import type { Grade } from "../exercise/rules.ts";
+import { Watchdog } from "../exercise/watchdog.ts";
 import type { FromStudentNode, ToStudentNode } from "./student-worker.ts";
 
 interface StudentFunction extends Source {

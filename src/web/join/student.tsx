@@ -1,9 +1,9 @@
 // The page of a student in a class: the exercise, in which they write the function `respond`. Each version that can be run is also given to their real
 // node in the class's network.
 import { useMemo } from "preact/hooks";
-import { Exercise } from "../exercise/exercise.tsx";
-import { filesFor } from "../exercise/python-files.ts";
 import { useRedraw } from "../common/ui.tsx";
+import { Exercise } from "../exercise/exercise.tsx";
+import { loadInterpreter } from "../exercise/python-files.ts";
 import { StudentNode } from "./student-node.ts";
 
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
@@ -21,7 +21,9 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 			intro={intro}
 			nextStep={null}
 			onFailure={(reason) => node.reportFailure(reason)}
-			onResult={({ grade }, { code, language }) => void filesFor(language).then((python) => node.setFunction({ code, python, grade }))}
+			onResult={({ grade }, { code, language }) =>
+				void loadInterpreter(language).then((python) => node.setFunction({ code, python, grade }))
+			}
 		/>
 	);
 }

@@ -8,8 +8,8 @@ import { type Find, findKey, readFind } from "../../http/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
 import type { LogLine, ShownState } from "../../http/reading.ts";
 import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
+import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
-import { listed, sum } from "../common/format.ts";
 
 const MAX_FINDS = 50;
 const MAX_SPEED_SAMPLES = 1_000;
@@ -115,7 +115,7 @@ export class Network {
 	/** For example "Cole, Robinson and 3 more". */
 	namesOf(ids: readonly number[], maxNames?: number): string {
 		const names = ids.map((id) => this.nameOf(id));
-		return listed(names, maxNames);
+		return joinNames(names, maxNames);
 	}
 
 	/** Returns what the cluster reports about the node's process; undefined without a cluster. */
@@ -156,7 +156,7 @@ export class Network {
 	/** The server sends the list at the start of each stream and when it adds a node. If the old nodes are not on it, this is another network. */
 	#setNodes(list: readonly unknown[]): void {
 		const urls = list.map((item) => String(fieldsOf(item)["url"]));
-		if (this.nodes.some((node, index) => node.url !== urls[index])) this.nodes = this.finds = this.rumours = this.speeds = [];
+		if (this.nodes.some((node, index) => node.url !== urls[index])) Object.assign(this, { nodes: [], finds: [], rumours: [], speeds: [] });
 		this.nodes = list.map((item, index) => {
 			const { id, name } = fieldsOf(item);
 			return this.nodes[index] ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));

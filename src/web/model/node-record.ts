@@ -1,8 +1,8 @@
 // What the page knows about one node: its last state, its latest messages, and whether it responds. Network (network.ts) updates it from the server's
 // events. All lists have a maximum length, whatever the node sends.
 import { type Fault, type LogLine, type Message, readLine, readState, type ShownState } from "../../http/reading.ts";
-import { isRoutine } from "./routine-messages.ts";
 import { nowSeconds } from "../common/format.ts";
+import { isRoutine } from "./routine-messages.ts";
 
 export const MAX_MESSAGES = 400;
 const MAX_NOTABLE_MESSAGES = 200;

@@ -4,11 +4,11 @@
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LogLine, Message } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
+import { formatClock, formatInt, plural } from "../common/format.ts";
+import { classes } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { MAX_MESSAGES, type NodeRecord } from "../model/node-record.ts";
-import { classes } from "../common/ui.tsx";
 import { isIntroduction, summarise, type Summary } from "../model/routine-messages.ts";
-import { formatClock, grouped, plural } from "../common/format.ts";
 
 /** A live list renders only the rows that are visible without scrolling. A frozen one renders more. */
 const MAX_LIVE_ROWS = 13;
@@ -202,7 +202,7 @@ function describeMessage(message: Message): string {
 	const originator = network.nameOf(message.msg_originator);
 	if (isIntroduction(message)) return `introduces ${isForwarded ? originator : "itself"}`;
 	const parts: string[] = [];
-	if (message.data !== null) parts.push(grouped(message.data));
+	if (message.data !== null) parts.push(formatInt(message.data));
 	if (message.about !== "") parts.push(message.about);
 	else if (message.type !== "PING" && message.type !== "PONG") parts.push(`ttl ${message.ttl}`);
 	if (isForwarded) parts.push(`by ${originator}`);

@@ -1,7 +1,7 @@
 // The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of the "strip" (strip.tsx), a stacked
 // column chart that shows how much of each part of the search range is done.
 import type { StripState } from "../../http/contract.ts";
-import { formatClock, hourAndMinute, sum } from "../common/format.ts";
+import { formatClock, formatMinute, sum } from "../common/format.ts";
 
 const MINUTE = 60;
 const HOUR = 3_600;
@@ -29,7 +29,7 @@ export function timeAxis(start: number, to: number, width: number) {
 		if (interval < MINUTE) return formatClock(at);
 		if (interval > 30 * DAY) return MONTH_FORMAT.format(at * 1_000);
 		const isMidnight = (at - offset) % DAY === 0;
-		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : hourAndMinute(at);
+		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : formatMinute(at);
 	};
 	const ticks: { at: number; text: string }[] = [];
 	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval) ticks.push({ at, text: labelOf(at) });

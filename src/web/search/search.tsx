@@ -3,13 +3,13 @@
 import { useRef } from "preact/hooks";
 import { longTest, type ShownSearch, stageWords } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
+import { formatCompact, formatDate, formatDuration, formatInt, joinNames, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
+import { Memo, Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { idleReason } from "../nodes/nodes.tsx";
-import { Memo, Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
+import { idleReason } from "../nodes/node-state.tsx";
 import { Strip } from "./strip.tsx";
 import { PrimesChart, SpeedChart } from "./time-charts.tsx";
-import { dayAndTime, duration, formatCompact, grouped, listed, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;
@@ -80,13 +80,13 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 	};
 	const finds = network.finds.filter(({ found }) => found > at);
 	const restarts = network.nodes.flatMap(({ name, state }) =>
-		state && state.started > at ? `${name} at ${dayAndTime(state.started)}` : [],
+		state && state.started > at ? `${name} at ${formatDate(state.started)}` : [],
 	);
 	return (
 		<p class="since">
-			<b>{`Since you last looked (${dayAndTime(at)}):`}</b> {plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
+			<b>{`Since you last looked (${formatDate(at)}):`}</b> {plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
 			{finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, most recently `}
-			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.{restarts.length > 0 && ` Restarted: ${listed(restarts, 4)}.`}{" "}
+			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.{restarts.length > 0 && ` Restarted: ${joinNames(restarts, 4)}.`}{" "}
 			<button onClick={close}>Close</button>
 		</p>
 	);
@@ -100,7 +100,7 @@ function describeRemaining({ to, strip, frontier, network_squarings_per_second: 
 		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
 		return count * exponent * (exponent / frontier) ** SQUARING_TIME_POWER;
 	});
-	const estimate = speed > 0 ? `, done in about ${duration(Math.max(1, sum(squarings) / speed))}` : "";
+	const estimate = speed > 0 ? `, done in about ${formatDuration(Math.max(1, sum(squarings) / speed))}` : "";
 	return `${plural(sum(strip.open), "exponent")} left${estimate}`;
 }
 
@@ -112,10 +112,10 @@ function describeRate(): string {
 	// A node's estimate for the whole network is a five-minute average that starts at 0. It is used only if some nodes do not report to this page.
 	const estimates = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
-	if (perSecond >= 1.5) return `${grouped(perSecond)} results per second`;
+	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
 	const secondsToNext = Math.min(...states.flatMap((state) => longTest(state)?.to_go ?? []));
-	if (Number.isFinite(secondsToNext) && secondsToNext > 10) return `Next result in ${duration(secondsToNext)}`;
-	if (perSecond > 0) return `A result every ${duration(Math.max(1, 1 / perSecond))}`;
+	if (Number.isFinite(secondsToNext) && secondsToNext > 10) return `Next result in ${formatDuration(secondsToNext)}`;
+	if (perSecond > 0) return `A result every ${formatDuration(Math.max(1, 1 / perSecond))}`;
 	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";
 	if (states.every(({ search }) => search.workers === 0)) return "None of these nodes is searching";
 	const isDone = states.every(({ search }) => search.above === null && search.frontier === null);
@@ -132,8 +132,8 @@ function describeLatestPrime() {
 	if (latest === undefined)
 		return ["Nothing found since the start. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
 	const age = Math.max(1, nowSeconds() - latest.found);
-	if (age > RECENT_PRIME_SECONDS) return `Nothing found since ${dayAndTime(latest.found)}.`;
-	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${duration(age)} ago.`];
+	if (age > RECENT_PRIME_SECONDS) return `Nothing found since ${formatDate(latest.found)}.`;
+	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${formatDuration(age)} ago.`];
 }
 
 /** The key figures of the whole search. */
@@ -142,12 +142,12 @@ function Progress({ frontier, strip, settled }: ShownSearch) {
 	/** The highest column of the strip that has any result; -1 if none has. */
 	const lastColumn = Math.max(-1, ...results.map((counts) => counts.findLastIndex((count) => count > 0)));
 	const facts = {
-		"Lowest open": frontier === null ? "none" : grouped(frontier),
-		"Searched, with gaps, to": lastColumn < 0 ? "\u2013" : grouped(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
-		"Largest prime": grouped(largestPrime()),
-		"Tested once": grouped(settled.tested),
-		"Tested twice": grouped(settled.double_checked),
-		Disputed: settled.disputed === 0 ? "none" : `${grouped(settled.disputed)}, being retested`,
+		"Lowest open": frontier === null ? "none" : formatInt(frontier),
+		"Searched, with gaps, to": lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
+		"Largest prime": formatInt(largestPrime()),
+		"Tested once": formatInt(settled.tested),
+		"Tested twice": formatInt(settled.double_checked),
+		Disputed: settled.disputed === 0 ? "none" : `${formatInt(settled.disputed)}, being retested`,
 	};
 	return (
 		<dl class="progress wrap">
@@ -171,7 +171,7 @@ function WorkTable() {
 	return (
 		<>
 			<p class="idle">
-				{idle.length > 0 && `Idle: ${listed(idle, 9)}. `}
+				{idle.length > 0 && `Idle: ${joinNames(idle, 9)}. `}
 				{relays.length === 1 && `${relays[0]!.name} does not search: it only forwards messages.`}
 				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search: they only forward messages.`}
 				{idle.length + relays.length === 0 && "All nodes are taking part."}
@@ -201,7 +201,7 @@ function workRow(node: NodeRecord) {
 				{test && <progress value={test.done} aria-label={`Test of exponent ${test.exponent}`} />}
 				{test && ` ${Math.floor(100 * test.done)} %`}
 			</td>
-			<td>{test && duration(test.to_go)}</td>
+			<td>{test && formatDuration(test.to_go)}</td>
 			<td>{state && formatCompact(state.search.tests_per_second ?? 0)}</td>
 		</tr>
 	);

@@ -3,11 +3,11 @@
 // which node works where, according to the leases by which nodes reserve exponents.
 import type { StripState } from "../../http/contract.ts";
 import type { ShownSearch, ShownState } from "../../http/reading.ts";
-import { STATE_LABELS, stripPaths, stripPosition } from "./geometry.ts";
+import { formatCompact, formatInt, nodeColour, plural, sum } from "../common/format.ts";
+import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { useDrawingSize } from "../common/ui.tsx";
-import { formatCompact, grouped, nodeColour, plural, sum } from "../common/format.ts";
+import { STATE_LABELS, stripPaths, stripPosition } from "./geometry.ts";
 
 // In SVG units, from top to bottom.
 const COLUMN_TOP = 12;
@@ -23,7 +23,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const { search, name } = reporter;
 	const { box, width, svgSize } = useDrawingSize();
 	const { bounds } = strip;
-	const range = `${grouped(bounds[0]!)} to ${grouped(bounds.at(-1)! - 1)}`;
+	const range = `${formatInt(bounds[0]!)} to ${formatInt(bounds.at(-1)! - 1)}`;
 	const columnCount = bounds.length - 1;
 	const columnWidth = width / columnCount;
 	const labelSteps = Math.max(1, Math.min(columnCount, Math.floor(width / LABEL_WIDTH)));
@@ -88,12 +88,12 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 
 /** The content of the strip as text, for screen readers. */
 function describeStrip(search: ShownSearch, strip: StripState, holders: readonly (NodeRecord | undefined)[]): string {
-	const total = (counts: readonly number[]): string => grouped(sum(counts));
+	const total = (counts: readonly number[]): string => formatInt(sum(counts));
 	const leases = search.leases.map(({ key, cells: blocks, from }, index) => {
 		const holder = holders[index]?.name ?? `key ${key}`;
-		return `${holder} is working on ${plural(blocks, "block")} from ${grouped(from)}`;
+		return `${holder} is working on ${plural(blocks, "block")} from ${formatInt(from)}`;
 	});
-	const frontier = search.frontier === null ? "All are done." : `All below ${grouped(search.frontier)} are done.`;
+	const frontier = search.frontier === null ? "All are done." : `All below ${formatInt(search.frontier)} are done.`;
 	return (
 		`${total(strip.factored)} factored, ${total(strip.tested)} tested once, ${total(strip.double_checked)} double-checked, ` +
 		`${total(strip.primes)} prime, ${total(strip.disputed)} disputed, ${total(strip.open)} open. ${frontier} ${leases.join("; ")}`

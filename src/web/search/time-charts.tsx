@@ -1,9 +1,9 @@
 // The two charts at the bottom of the view "Search": when primes were found, and the speed of each node over time. All times are Unix seconds.
 import type { ComponentChild } from "preact";
-import { roundStep, timeAxis } from "./geometry.ts";
-import { network } from "../model/network.ts";
+import { formatCompact, formatDate, formatInt, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
-import { dayAndTime, formatCompact, grouped, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
+import { network } from "../model/network.ts";
+import { roundStep, timeAxis } from "./geometry.ts";
 
 /** In SVG units. `baseline` is the y coordinate of the time axis. */
 const CHART = { height: 170, marginLeft: 46, marginRight: 30, baseline: 146 } as const;
@@ -39,7 +39,7 @@ function TimeChart({ caption, label, start, drawData }: TimeChartProps) {
 		<figure>
 			<figcaption>{caption}</figcaption>
 			<div ref={box}>
-				<svg {...svgSize(CHART.height)} role="img" aria-label={`${label} since ${dayAndTime(from)}`}>
+				<svg {...svgSize(CHART.height)} role="img" aria-label={`${label} since ${formatDate(from)}`}>
 					{width > 0 && [axis, drawData(x)]}
 				</svg>
 			</div>
@@ -60,10 +60,10 @@ export function PrimesChart() {
 			return (
 				<g key={exponent}>
 					<circle cx={x(found)} cy={y} r="5" fill={nodeColour(nodes.findIndex(({ id }) => id === finder))}>
-						<title>{`2^${grouped(exponent)} \u2212 1, ${network.nameOf(finder)}, ${dayAndTime(found)}`}</title>
+						<title>{`2^${formatInt(exponent)} \u2212 1, ${network.nameOf(finder)}, ${formatDate(found)}`}</title>
 					</circle>
 					<text x={x(found) - 9} y={y + 4} text-anchor="end">
-						{hasLabel && grouped(exponent)}
+						{hasLabel && formatInt(exponent)}
 					</text>
 				</g>
 			);
