@@ -69,7 +69,7 @@ export interface EngineOptions {
 }
 
 export interface KernelReport {
-	/** Kernels that passed the self-test, the one that is probably fastest first; only "bigint" if none passed. */
+	/** The kernels that can be used, the one that is probably fastest first; only "bigint" if there are none. */
 	readonly kernels: readonly string[];
 	/** Why each of the other kernels cannot be used. */
 	readonly refused: readonly string[];
@@ -115,7 +115,6 @@ export interface TestRequest {
 	readonly kind?: TestKind;
 	/** Search for factors 2kp + 1 first, as far as that is worthwhile. A factor ends the test. Default: true. */
 	readonly factorFirst?: boolean;
-	/** Factoring that others have done already, which is not repeated. */
 	readonly triedElsewhere?: TriedElsewhere | undefined;
 	/** Stop after this many squarings, from 4 (LL) or 3 (PRP), and return that residue; `prime` is then always false. Default: the whole test. */
 	readonly iterations?: number;
@@ -130,7 +129,7 @@ export interface TestOptions extends TestRequest, WorkOptions {
 	readonly onOverall?: ((progress: OverallProgress) => void) | undefined;
 }
 
-/** Factoring done elsewhere: trial factoring covered all factors below 2^bits, and P-1 ran with the bounds b1 and b2. 0 means not done. */
+/** Factoring done elsewhere, which is not repeated: trial factoring up to 2^bits, and P-1 with the bounds b1 and b2. 0 means not done. */
 export interface TriedElsewhere {
 	readonly bits: number;
 	readonly b1: number;

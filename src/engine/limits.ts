@@ -39,7 +39,7 @@ export const LARGEST_B2 = 10 ** 9;
 /** The minimum B1 if there is a second stage, because that stage skips the primes that divide its step size, which go up to 11. */
 export const SMALLEST_B1_BEFORE_B2 = 11;
 
-/** GIMPS's server puts the MD5 of a certificate's start value in front of it, as hex digits. */
+/** When GIMPS's server sends the start value for certifying a proof, it puts the value's MD5 in front, as this many hex digits. */
 export const MD5_DIGITS = 32;
 
 /** Returns what is wrong with these bounds of P-1, or undefined if they are valid. A B2 up to B1 means that there is no second stage. */

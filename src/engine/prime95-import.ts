@@ -28,7 +28,7 @@ interface ImportOptions {
 interface UnfinishedTest {
 	readonly exponent: number;
 	readonly kind: TestKind;
-	/** Whether a run with this final shift already has a result. The save then belongs to that run, and a new test must not reuse it. */
+	/** Whether a run with this final shift (the random bit rotation that tells runs apart) has a result. A new test must not reuse that run's save. */
 	readonly hasEnded: (shift: number) => boolean;
 }
 

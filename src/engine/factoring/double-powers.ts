@@ -4,7 +4,7 @@
 import { compileKernel } from "../host/flags.ts";
 import type { CandidateTester } from "./factor-kernel.ts";
 
-/** The first candidate is passed as the sum of two doubles. For each function of the kernel, this is the number of bits in the lower one. */
+/** The kernel has three functions, for candidates of different sizes. Each gets the first candidate as two doubles, with this many bits in the lower. */
 const WORD_BITS = { testOneDouble: 33, testTwoDoubles: 33, testLongDoubles: 43 } as const;
 /** Adding this number to a double and subtracting it again rounds to an integer. With n times the number, it rounds to a multiple of n. */
 const ROUNDING = 1.5 * 2 ** 52;
@@ -15,7 +15,7 @@ const START_EXTRA_BITS = 48;
 /** There is at most one squaring for each bit of p. */
 const MAX_SQUARINGS = 31;
 const LANES = 4;
-/** Where each group of parameters starts, in doubles. The order must match the offsets in the kernel. Index 0 has the number of squarings. */
+/** Where each group of parameters starts, in doubles, as the kernel expects them. Index 0 has the number of squarings, as an integer. */
 const INDEX = { candidates: 1, start: 4, scale: 5, result: 8, constants: 12, multipliers: 18 } as const;
 
 /** `address` is a page for the parameters. Several testers can share it, if each calls setCandidates() before it is used. */
@@ -35,7 +35,7 @@ export function createDoubleTester(name: keyof typeof WORD_BITS, memory: WebAsse
 			parameters.set([Number(low), Number(first - low), Number(distance)], INDEX.candidates);
 			const scale = 2 ** (bitLength(last) + SCALE_EXTRA_BITS);
 			parameters.set([scale, 1 / scale, 1], INDEX.scale);
-			// The last constant is the offset of the entries in the list of candidates.
+			// The kernel also reads its constants from memory. 2^52 is the offset that the sieve has added to each entry of the list.
 			parameters.set([2, ROUNDING, ROUNDING * word, ROUNDING * word ** 2, ROUNDING * scale, 2 ** 52], INDEX.constants);
 
 			// The leading bits of p give the start value. Each remaining bit is one squaring, followed by a multiplication by 1 or 2.

@@ -31,7 +31,7 @@ export interface Candidates {
 	readonly last: bigint;
 }
 
-/** Tests many candidates at a time. All testers share the memory of the sieve. */
+/** The driver of one test: it passes the parameters to the kernel and calls it. All testers share the memory of the sieve. */
 export interface CandidateTester {
 	/** 0 < exponent < 2^31. */
 	setExponent(exponent: number): void;
@@ -81,12 +81,11 @@ const GROUP_SIZE = 64;
 /** See Candidates. */
 const LIST_OFFSET = 2 ** 52;
 
-/** The candidate 2kp + 1 for the exponent p. */
 export function candidateFor(k: bigint, exponent: number): bigint {
 	return 2n * k * BigInt(exponent) + 1n;
 }
 
-/** Searches one segment: `length` values k = kClass + modulus * i, from i = first on. Returns the k of a factor, or undefined. */
+/** Searches one "segment": the values k = kClass + modulus * (first + j) for 0 <= j < length. Returns the k of a factor, or undefined. */
 export type Finder = (kClass: number, first: number) => bigint | undefined;
 
 export class FactorKernel {
@@ -113,10 +112,10 @@ export class FactorKernel {
 		if (!this.tests.every((test) => this.#passesSelfTest(test))) throw new EngineError(`${name}: it missed a factor in the self-test`);
 	}
 
-	/** Returns the fastest test for candidates below 2^bits, if any. `isWide` means that the largest candidate may be twice the smallest or more. */
-	testFor(bits: number, isWide = false): FactorTest | undefined {
-		// minBits needs no check: the ranges of the tests overlap, so a narrow segment that is too large for one test is large enough for the next.
-		return this.tests.find((test) => bits <= test.bits && !(isWide && test.minBits !== undefined));
+	/** Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the largest candidate may be twice the smallest. */
+	testFor(bits: number, spansFactorOfTwo = false): FactorTest | undefined {
+		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for one test are large enough for the next.
+		return this.tests.find((test) => bits <= test.bits && !(spansFactorOfTwo && test.minBits !== undefined));
 	}
 
 	/** Prepares the search for one exponent and segment length. The returned function is valid until the next call of this method. */

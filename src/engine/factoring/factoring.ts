@@ -8,6 +8,7 @@ import type { Stage, TriedElsewhere } from "../engine.ts";
 import type { CostModel } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
+import type { WorkContext } from "../sequence/sequence-run.ts";
 import type { FactorKernel } from "./factor-kernel.ts";
 import { bestBounds, type Bounds, costInSquarings } from "./p-minus-1-bound.ts";
 import { progressFile } from "./progress-file.ts";
@@ -21,18 +22,13 @@ const MIN_TEST_SECONDS_TO_MEASURE = 60;
 /** If P-1 has already run with this share of the best B1, it is not repeated, because it would find few new factors. */
 const SUFFICIENT_B1_SHARE = 1 / 2;
 
-interface FactoringDependencies {
-	/** The data folder, or null if nothing is stored. */
-	readonly dataDir: string | null;
+interface FactoringDependencies extends Pick<WorkContext, "dataDir" | "onWarning"> {
 	/** Called once, before the first search. */
 	readonly loadKernel: () => FactorKernel;
 	readonly costs: CostModel;
-	/** Called with one line for the user if a stored file is rejected. */
-	readonly onWarning: (line: string) => void;
 }
 
 export class Factoring {
-	/** Estimates how long tests take. */
 	readonly costs: CostModel;
 	readonly #dependencies: FactoringDependencies;
 	#loadedKernel: FactorKernel | undefined;

@@ -28,8 +28,8 @@ const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
 const FIXED_SQUARINGS = 7_000;
 /**
  * The k of a factor is more likely to be smooth than a random number: as likely as one that is this many bits shorter. An odd prime r cannot divide
- * q, so it divides k with probability 1 / (r - 1) instead of 1 / r, which adds up to 0.75 bits over all r. And because q is 1 or 7 modulo 8, k is odd
- * or a multiple of 4, which adds 0.5.
+ * q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That adds log2(r) / (r - 1)^2 bits of small factors, 0.75 over all r. And
+ * because q is 1 or 7 modulo 8, k is odd or a multiple of 4, which adds 0.5.
  */
 const SMOOTHER_BITS = 1.25;
 const MIN_B1 = 100;
@@ -41,7 +41,7 @@ const MAX_B1_OVERSHOOT = 4;
 const MAX_B1_SHARE = 1 / 8;
 /** An optimistic probability of a factor. If even this does not repay the fixed cost, the exponent is too small for P-1. */
 const MAX_PROBABILITY = 0.06;
-const STEP_BITS = 0.5;
+const INTEGRATION_STEP_BITS = 0.5;
 /** Factors this many bits above the lower limit hardly ever have a smooth k. */
 const INTEGRATED_BITS = 60;
 /** Steps of the numerical integration over the largest prime of k, between B1 and B2. */
@@ -88,12 +88,12 @@ export function factorProbability({ exponent, factoredBits, b1, b2 }: Omit<Bound
 	const end = Math.min(factoredBits + INTEGRATED_BITS, exponent / 2);
 	const maxV = b2 > b1 ? Math.log(b2) / Math.log(b1) : 1;
 	let expectedFactors = 0;
-	for (let bits = factoredBits + STEP_BITS / 2; bits < end; bits += STEP_BITS) {
+	for (let bits = factoredBits + INTEGRATION_STEP_BITS / 2; bits < end; bits += INTEGRATION_STEP_BITS) {
 		const u = (Math.log2(kForBits(bits, exponent)) - SMOOTHER_BITS) / Math.log2(b1);
 		const step = (Math.min(maxV, Math.max(1, u)) - 1) / INTEGRATION_STEPS;
 		let smoothShare = dickman(u);
 		for (let v = 1 + step / 2, i = 0; i < INTEGRATION_STEPS; v += step, i++) smoothShare += (dickman(u - v) * step) / v;
-		expectedFactors += (STEP_BITS / bits) * Math.min(1, smoothShare);
+		expectedFactors += (INTEGRATION_STEP_BITS / bits) * Math.min(1, smoothShare);
 	}
 	return -Math.expm1(-expectedFactors);
 }

@@ -1,8 +1,8 @@
 // Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on factorization and primality testing, 1974).
 //
 // By Fermat's little theorem, a prime q divides 3^E - 1 whenever E is a multiple of q - 1. Here q - 1 is always 2kp for some k. The first stage takes
-// for E the product of 2p and all prime powers up to a bound B1, and computes h = 3^E modulo N. If k consists only of such small factors, gcd(h - 1,
-// N) reveals q. The second stage also allows k to have one larger prime factor, up to B2.
+// for E the product of 2p and all prime powers up to a bound B1, and computes h = 3^E modulo N. If k consists only of such small factors,
+// gcd(h - 1, N) reveals q. The second stage also allows k to have one larger prime factor, up to B2.
 //
 // For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
 import { EngineError } from "../engine.ts";
@@ -23,11 +23,11 @@ const MAX_EXPONENT_WITHOUT_THREAD = 1_200_000;
 interface PMinusOneOutcome {
 	/** A proper factor, which may be the product of several factors found at once, or undefined if none was found. */
 	readonly factor: bigint | undefined;
-	/** Words of the first stage's transform. */
+	/** The length of the Fourier transform that the first stage squared with. */
 	readonly transformLength: number;
 }
 
-/** Rejects with the signal's reason when aborted and saved. */
+/** Resumes from a save (checkpoint), if there is one. When aborted, it saves and rejects with the signal's reason. */
 export async function searchPMinusOne(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
 	const { b1, b2 } = bounds;
 	const modulus = (1n << BigInt(exponent)) - 1n;
@@ -50,7 +50,7 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 	if (divisor === modulus) divisor = await gcdWithModulus(hMinusOne);
 	await firstStore?.remove();
 	await secondStore?.remove();
-	// If not, a smaller B1 may separate them.
+	// If the first stage also found all factors, a smaller B1 may separate them. If no B1 does, there is no proper factor to report.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
@@ -84,7 +84,7 @@ async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uin
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or 0 for the first stage only`,
 		);
 	const squarer = await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: plan.slots, coefficients: plan.length });
-	const stage = new StageTwo({ squarer, base: first.h, plan, from, b2, start, spent: saved?.state.current.iteration });
+	const stage = new StageTwo({ squarer, base: first.h, plan, from, b2, start, costSoFar: saved?.state.current.iteration });
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });
 	const { residue } = stage.result();
 	if (exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();

@@ -7,6 +7,7 @@ import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { refusalOf } from "../../platform/file-error.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { testsFolder } from "../saves/saves.ts";
+import type { WorkContext } from "../sequence/sequence-run.ts";
 
 interface FactoringProgress {
 	/** Trial factoring has tried all candidates 2kp + 1 with k below this. */
@@ -17,14 +18,10 @@ interface FactoringProgress {
 	readonly b1Done?: boolean;
 }
 
-interface ProgressFileOptions {
-	/** The data folder, or null if nothing is stored. */
-	readonly dataDir: string | null;
+interface ProgressFileOptions extends Pick<WorkContext, "dataDir" | "onWarning"> {
 	readonly exponent: number;
 	/** Selects the separate file of a search that starts at this k, leaving a gap below it. */
 	readonly fromK: number | undefined;
-	/** Called with one line for the user if the file is rejected. */
-	readonly onWarning: (line: string) => void;
 }
 
 export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFileOptions) {

@@ -2,7 +2,7 @@
 // value x by terms made from powers of h, the result of the first stage. They hold those powers in the squarer's "slots", its numbered storage cells.
 //
 // The work takes long, so it is written as generators: each one yields after every small piece, with that piece's cost in squarings.
-import type { Squarer } from "../squaring/squarer.ts";
+import type { Product, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, convolutionCost, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The giant steps that remain, counted in multiples of `size`: giant step 4 of size 30 is the number 120. */
@@ -15,9 +15,6 @@ export interface GiantSteps {
 /** The slots that hold 1 and h. */
 export const ONE = 0;
 export const BASE = 1;
-
-/** A multiplication: slot `to` becomes slot `a` times slot `b`. */
-export type Product = readonly [to: number, a: number, b: number];
 
 export abstract class StageTwoMethod {
 	protected readonly squarer: Squarer;

@@ -7,11 +7,10 @@ import { isPrime } from "../integers/primes.ts";
 import { BASE, StageTwoMethod } from "./stage-two-method.ts";
 import { FIXED_SLOTS, COST } from "./stage-two-plan.ts";
 
-/** The slot with h^(m^2) for the current giant step m. */
+// Three slots (storage cells of the squarer) lead from one giant step m to the next, m + size. GIANT holds h^(m^2), and is multiplied by RATIO, which
+// holds h^((m + size)^2 - m^2). RATIO is in turn multiplied by GROWTH, which holds the constant h^(2 size^2).
 const GIANT = 2;
-/** The slot with h^((m + size)^2 - m^2), which takes GIANT to the next giant step. */
 const RATIO = 3;
-/** The slot with h^(2 size^2), which takes RATIO to the next giant step. */
 const GROWTH = 4;
 
 export class PairMethod extends StageTwoMethod {

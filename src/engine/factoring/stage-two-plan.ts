@@ -12,8 +12,9 @@ export interface StageTwoPlan {
 	readonly step: number;
 	/** The number of coefficients of the polynomials, or 1 for the pair method. */
 	readonly length: number;
-	/** The number of spare slots that cache powers which each block would otherwise compute again. */
+	/** Polynomial method: the number of spare slots that cache powers which each block would otherwise compute again. */
 	readonly powers: number;
+	/** The total memory, and the total cost. */
 	readonly slots: number;
 	readonly squarings: number;
 }
@@ -26,14 +27,14 @@ export const FIXED_SLOTS = 5;
  */
 export const COST = { product: 2.2, carry: 2, value: 1.5, pair: 1.4, power: 25, slot: 8 } as const;
 
-/** Products of primes up to 11. The more of these a step has, the fewer baby steps it needs. */
+/** The steps to choose from. The more of the primes up to 11 divide a step, the fewer baby steps it needs. */
 const STEPS = [6, 12, 18, 30, 60, 90, 120, 150, 210, 330, 420, 630, 840, 1050, 1260, 1470, 2310, 4620, 6930, 9240] as const;
 /** Numbers of coefficients in the products of polynomials. */
 const LENGTHS = [64, 80, 112, 192, 256, 320, 448, 768, 1024, 1280, 1792, 3072] as const;
 
 /** One configuration, with the parts of its cost that do not depend on the bounds. */
 interface Configuration extends Pick<StageTwoPlan, "step" | "length" | "slots"> {
-	readonly babySteps: number;
+	readonly babyStepCount: number;
 	readonly setupCost: number;
 	readonly costPerGiantStep: number;
 	readonly costPerBlock: number;
@@ -47,42 +48,44 @@ let configurations: readonly Configuration[] | undefined;
 export function chooseStageTwo(from: number, b2: number, maxSlots: number): StageTwoPlan | undefined {
 	configurations ??= STEPS.flatMap((step) => [pairConfiguration(step), ...polynomialConfigurations(step)]);
 	let best: StageTwoPlan | undefined;
-	for (const { step, length, slots, babySteps, setupCost, costPerGiantStep, costPerBlock, giantStepsPerBlock } of configurations) {
+	for (const { step, length, slots, babyStepCount, setupCost, costPerGiantStep, costPerBlock, giantStepsPerBlock } of configurations) {
 		if (slots > maxSlots) continue;
 		const giantSteps = Math.round(b2 / step) - Math.round(from / step) + 1;
 		const blocks = Math.ceil(giantSteps / giantStepsPerBlock);
-		// The probability that a number coprime to the step is prime. A pair is needed if either of its two numbers is.
-		const chance = Math.min(1, step / (2 * babySteps) / Math.log(b2));
-		const pairCost = length === 1 ? COST.pair * babySteps * chance * (2 - chance) : 0;
+		// One in ln(b2) numbers is prime, and all the primes around a giant step are among its 2 * babyStepCount candidates.
+		const primeShare = Math.min(1, step / (2 * babyStepCount) / Math.log(b2));
+		// A pair costs a multiplication if either of its two numbers is prime.
+		const pairCost = length === 1 ? COST.pair * babyStepCount * primeShare * (2 - primeShare) : 0;
+		// A cached power is computed once, instead of after each block but the last.
 		const savingPerPower = (blocks - 2) * COST.product - COST.slot;
-		const powers = length > 1 && savingPerPower > 0 ? Math.min(maxSlots - slots, 2 * babySteps) : 0;
+		const powers = length > 1 && savingPerPower > 0 ? Math.min(maxSlots - slots, 2 * babyStepCount) : 0;
 		const squarings = setupCost + (costPerGiantStep + pairCost) * giantSteps + costPerBlock * blocks - powers * savingPerPower;
 		if (best === undefined || squarings < best.squarings) best = { step, length, powers, slots: slots + powers, squarings };
 	}
 	return best;
 }
 
-/** The cost of the pairs themselves depends on B2, so chooseStageTwo() adds it. */
+/** The setup computes one power for each baby step, and a few larger ones. The cost of the pairs depends on B2, so chooseStageTwo() adds it. */
 function pairConfiguration(step: number): Configuration {
-	const babySteps = babyStepsOf(step).length;
-	const costs = { setupCost: COST.power * (babySteps + 12), costPerGiantStep: 2 * COST.product, costPerBlock: 0 };
-	return { step, length: 1, slots: FIXED_SLOTS + babySteps, babySteps, giantStepsPerBlock: 1, ...costs };
+	const babyStepCount = babyStepsOf(step).length;
+	const costs = { setupCost: COST.power * (babyStepCount + 12), costPerGiantStep: 2 * COST.product, costPerBlock: 0 };
+	return { step, length: 1, slots: FIXED_SLOTS + babyStepCount, babyStepCount, giantStepsPerBlock: 1, ...costs };
 }
 
 function polynomialConfigurations(step: number): Configuration[] {
 	const { product, carry, value, slot } = COST;
-	const babySteps = babyStepsOf(step).length;
-	// The polynomial has degree 2 * babySteps, and is built with a product tree.
-	let buildCost = 2 * babySteps * (product + carry) + convolutionCost(polynomialLength(2 * babySteps + 1));
-	for (let degree = 1; degree < babySteps; degree *= 2)
-		buildCost += (babySteps / degree / 2) * convolutionCost(polynomialLength(2 * degree + 1)) + babySteps * carry;
-	// Every block except the first rescales the polynomial's coefficients.
-	const scalingCost = 4 * babySteps * product;
-	return LENGTHS.filter((length) => length >= 4 * babySteps).map((length) => {
+	const babyStepCount = babyStepsOf(step).length;
+	// The polynomial has degree 2 * babyStepCount, and is built with a product tree.
+	let buildCost = 2 * babyStepCount * (product + carry) + convolutionCost(polynomialLength(2 * babyStepCount + 1));
+	for (let degree = 1; degree < babyStepCount; degree *= 2)
+		buildCost += (babyStepCount / degree / 2) * convolutionCost(polynomialLength(2 * degree + 1)) + babyStepCount * carry;
+	// Every block except the first rescales the polynomial's coefficients, so one scalingCost is subtracted from the setup.
+	const scalingCost = 4 * babyStepCount * product;
+	return LENGTHS.filter((length) => length >= 4 * babyStepCount).map((length) => {
 		const slots = FIXED_SLOTS + SLOTS_PER_COEFFICIENT * length;
 		const setupCost = buildCost + length * product + slots * slot - scalingCost;
 		const costs = { setupCost, costPerGiantStep: carry + value, costPerBlock: convolutionCost(length) + scalingCost };
-		return { step, length, slots, babySteps, giantStepsPerBlock: length - 2 * babySteps, ...costs };
+		return { step, length, slots, babyStepCount, giantStepsPerBlock: length - 2 * babyStepCount, ...costs };
 	});
 }
 

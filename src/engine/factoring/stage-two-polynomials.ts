@@ -22,8 +22,8 @@
 //
 // All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers, not values.
 import { polynomialLength } from "../kernel/points.ts";
-import { type Squarer, SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
-import { BASE, type GiantSteps, ONE, type Product, StageTwoMethod } from "./stage-two-method.ts";
+import { type Product, type Squarer, SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
+import { BASE, type GiantSteps, ONE, StageTwoMethod } from "./stage-two-method.ts";
 import { FIXED_SLOTS, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slot with b = h^step. */

@@ -25,9 +25,9 @@ interface StageTwoOptions {
 	/** The stage covers all primes above `from` and up to `b2`. */
 	readonly from: number;
 	readonly b2: number;
-	/** The product so far, and its cost in squarings. */
+	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
 	readonly start: Uint8Array;
-	readonly spent?: number | undefined;
+	readonly costSoFar?: number | undefined;
 }
 
 /** The work is not plain squarings, so `iteration` counts its estimated cost in squarings. */
@@ -39,19 +39,19 @@ export class StageTwo extends PMinusOneStage {
 	#verifiedGiantStep: number;
 	/** Each call of next() does a small piece of the work and yields its cost. */
 	#pieces: Iterator<number, void>;
-	#spent: number;
+	#costSoFar: number;
 	/** During the preparation, the squarer holds intermediate values instead of the product. */
 	#isPreparing = true;
 
 	constructor(options: StageTwoOptions) {
-		const { squarer, plan, from, b2, start, spent = 0 } = options;
-		const first = { iteration: spent, shift: 0, residue: start };
+		const { squarer, plan, from, b2, start, costSoFar = 0 } = options;
+		const first = { iteration: costSoFar, shift: 0, residue: start };
 		const resume = { current: first, verified: first };
-		super({ squarer, iterations: spent + Math.ceil(plan.squarings), shift: 0, resume }, start);
+		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, start);
 		this.#options = options;
 		this.#giantSteps = { size: plan.step, next: Math.round(from / plan.step), last: Math.round(b2 / plan.step) };
 		this.#verifiedGiantStep = this.#giantSteps.next;
-		this.#spent = spent;
+		this.#costSoFar = costSoFar;
 		this.#pieces = this.#compute();
 	}
 
@@ -60,9 +60,9 @@ export class StageTwo extends PMinusOneStage {
 		const deadline = now() + STEP_MS;
 		do {
 			const { done, value } = this.#pieces.next();
-			this.#spent += value ?? 0;
+			this.#costSoFar += value ?? 0;
 			// The cost is only an estimate, so the last iteration is reserved for the real end.
-			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(this.#spent)));
+			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(this.#costSoFar)));
 			this.iteration = done === true ? this.iterations : estimate;
 		} while (this.iteration < Math.min(startIteration + count, this.iterations) && now() < deadline);
 		return this.iteration - startIteration;
@@ -77,7 +77,7 @@ export class StageTwo extends PMinusOneStage {
 	override rollBack(squarer: Squarer): void {
 		super.rollBack(squarer);
 		this.#giantSteps.next = this.#verifiedGiantStep;
-		this.#spent = this.iteration;
+		this.#costSoFar = this.iteration;
 		this.#pieces = this.#compute();
 	}
 
@@ -113,8 +113,8 @@ export function doneUpTo({ iterations, state }: Save, from: number, b2: number):
 	const { current, pairing } = state;
 	if (current.iteration >= iterations) return b2;
 	if (pairing === undefined) return state.doneUpTo ?? from;
-	// Saves of earlier versions count multiplications, each of which covered at least one prime. The primes came in ascending order, except that the
-	// two of a pair were up to 2 * reach apart.
+	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each of which covered at least one prime. The primes came
+	// in ascending order, except that the two of a pair were up to 2 * reach apart.
 	let products = current.iteration;
 	for (const prime of primesUpTo(b2)) if (prime > pairing.from && --products < 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
 	return pairing.from;

@@ -2,8 +2,8 @@
 // k = 1, 2, 3 and so on. For example, k = 1 finds the factor 23 of 2^11 - 1.
 //
 // Most k can be skipped in advance, because q must be 1 or 7 modulo 8 and not divisible by 3, 5, 7 or 11. Those conditions depend only on the "class"
-// of k, its remainder modulo 4620. So the search goes through the range of k in segments, and passes the possible classes of each segment to a kernel
-// (factor-kernel.ts), one at a time. No factor in the range is missed, but within a segment the smallest may not be found first.
+// of k, its remainder modulo 4620. So the search goes through the range of k in segments, and passes the possible classes of each segment, one at a
+// time, to the SIMD code (the "kernel", factor-kernel.ts). No factor in the range is missed, but within a segment the smallest may not be found first.
 import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -20,7 +20,7 @@ export function kForBits(bits: number, exponent: number): number {
 	return 2 ** (bits - 1) / exponent;
 }
 
-/** The moduli for the classes. A larger one rules out more k in advance, but needs a longer range of k. */
+/** The moduli for the classes. 4620 rules out the most k in advance. Short ranges use a smaller one, so that each class still has enough k. */
 const MODULI = [4620, 420, 60] as const;
 /** A call of the kernel should cover at least this many k. */
 const MIN_SEGMENT_LENGTH = MAX_SEGMENT_LENGTH / 32;
@@ -28,9 +28,8 @@ const PAUSE_INTERVAL_MS = 30;
 
 interface TrialFactoring {
 	readonly exponent: number;
-	/** All smaller k were tried before. At least 1. */
+	/** The range is fromK <= k < toK, with fromK at least 1. */
 	readonly fromK: number;
-	/** Try all k below this one. */
 	readonly toK: number;
 	readonly kernel: FactorKernel;
 	/** Called after each segment with a k below which all were tried. */

@@ -107,6 +107,7 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 	let matrix = IDENTITY;
 	for (;;) {
 		const largerBits = bitLength(a > b ? a : b);
+		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves the whole numbers at least 2^s.
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
 		const shift = BigInt(droppedBits);
 		const upper = halfGcd(a >> shift, b >> shift, symbol);
@@ -123,7 +124,7 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 	}
 }
 
-/** One step: subtracts the smaller number from the larger as often as possible while leaving at least `min`. Returns undefined if that is never. */
+/** One step: subtracts the smaller number from the larger as often as possible while leaving at least `min`. Returns undefined if it cannot at all. */
 function euclidStep(a: bigint, b: bigint, min: bigint, symbol: SymbolState | undefined): Matrix | undefined {
 	if (a < min || b < min) return undefined;
 	const quotient = a >= b ? (a - min) / b : (b - min) / a;

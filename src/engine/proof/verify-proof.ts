@@ -159,18 +159,19 @@ async function fold(file: ProofFile, proof: number, start: bigint, squarer: Squa
 }
 
 /**
- * Applies Fermat's test to the final residue, which is base^(N - c). Let f be the product of the known factors, and N' = N / f the number under test.
- * If N' is prime, base^N' = base modulo N', and so final * base^c = base^f.
+ * Applies Fermat's test to the final residue, which for N = k * 2^n + c is base^(N - c). Let f be the product of the known factors, and N' = N / f the
+ * number under test. If N' is prime, base^N' = base modulo N', and so final * base^c = base^f.
  */
 async function evaluate({ number, base }: ProofHeader, final: bigint, squarer: Squarer, context: VerifyContext): Promise<Outcome> {
+	const pause = pauseUnlessAborted(context.signal);
 	const powerOf = async (value: bigint, exponent: bigint): Promise<bigint> => {
-		await loadPower(squarer, squarer.digitsOf(value), exponent, pauseUnlessAborted(context.signal));
+		await loadPower(squarer, squarer.digitsOf(value), exponent, pause);
 		return squarer.read();
 	};
 	// Both sides are divided by the smaller power of the base, so that no exponent is negative.
 	const difference = number.factors - BigInt(number.c);
 	const right = await powerOf(BigInt(base), difference > 0n ? difference : 0n);
-	await powerOf(BigInt(base), difference < 0n ? -difference : 0n);
+	await loadPower(squarer, squarer.digitsOf(BigInt(base)), difference < 0n ? -difference : 0n, pause);
 	squarer.multiply(squarer.digitsOf(final));
 	const left = squarer.read();
 	const prime = areCongruent(left, right, number);
@@ -210,7 +211,7 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 	return value === 1n ? 1n : (1n + modulus * (value - modularInverse(modulus % value, value))) / value;
 }
 
-/** The cheat below takes about as many attempts as r's largest prime factor. This limit must be below 2^26 for smallPowerOfTwo(). */
+/** The cheat described below would take at least this many attempts with a larger prime. The limit must be below 2^26 for smallPowerOfTwo(). */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
 

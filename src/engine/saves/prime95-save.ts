@@ -15,12 +15,15 @@ const BODY_OFFSET = 52;
 const RESULT_BYTES = 512 + 16;
 /** The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none. */
 const MIN_PRP_VERSION = 6;
-/** The first fields of a PRP test, in file order. Those with an empty name are not needed. */
-const PRP_FIELDS = ["base", "shift", "isChain", "type", "", "state", "otherShift", "block", "startsAt", "", "endsAt"] as const;
+/**
+ * The first fields of a PRP test, in file order; "" is not needed. onlySquares: the test consists of plain squarings. type: GIMPS's code for the kind of
+ * result. altShift: the shift of `a` (see below). block: the squarings in a block. lastCheckAt, nextCheckAt: the iterations of the error checks.
+ */
+const PRP_FIELDS = ["base", "shift", "onlySquares", "type", "", "state", "altShift", "block", "lastCheckAt", "", "nextCheckAt"] as const;
 /**
  * The residues that the file contains in each state of Prime95's PRP test, in file order. x: the current residue. a: that of a second run, or of the
- * check. u: x at the last check. d: the Gerbicz product. States 10 and 11 check by doing everything twice. States 23 and 24 are the normal work, 24
- * being just before x is multiplied into d. States 25 to 27 run the Gerbicz check.
+ * check. u: x at the last check. d: the Gerbicz product. State 0 has no error check, and 10 and 11 check by doing everything twice. With the Gerbicz
+ * check, 22 follows a check, 23 is the normal work, 24 comes just before x is multiplied into d, and 25 to 27 run the check itself.
  */
 const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
 	0: "x",
@@ -35,7 +38,7 @@ const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
 };
 
 export interface Prime95Save extends Save {
-	/** Power of the proof whose residues Prime95 keeps in a separate file; 0 if there is none or it has several parts. */
+	/** Prime95 stores 2^proofPower residues for a proof of the test in a separate file. 0 if there is no proof, or if it has several parts. */
 	readonly proofPower: number;
 }
 
@@ -62,20 +65,20 @@ export function decodePrime95Save(file: Buffer): Prime95Save {
 }
 
 function readLucasLehmer(body: BodyReader, exponent: number, counter: number): Omit<Prime95Save, "history"> {
-	// Prime95 starts counting at 2.
+	// `counter` is Prime95's iteration number, which starts at 2 in this test.
 	const current = { iteration: counter - 2, shift: body.word(), residue: body.residue() };
 	return { state: { kind: "LL", exponent, current, verified: current }, iterations: exponent - 2, proofPower: 0 };
 }
 
 function readPrp(body: BodyReader, exponent: number, counter: number, version: number): Omit<Prime95Save, "history"> {
 	if (version < MIN_PRP_VERSION) throw new InvalidSaveError("Prime95 wrote it before version 30.3");
-	const { base, shift, isChain, type, state, otherShift, block, startsAt, endsAt } = body.words(...PRP_FIELDS);
-	if (base !== 3 || isChain !== 1 || (type !== 1 && type !== 5))
+	const { base, shift, onlySquares, type, state, altShift, block, lastCheckAt, nextCheckAt } = body.words(...PRP_FIELDS);
+	if (base !== 3 || onlySquares !== 1 || (type !== 1 && type !== 5))
 		throw new InvalidSaveError("it is not a test with base 3 and residue type 1");
 	const { power, hasResult } = body.words("power", "", "", "hasResult");
 	if (hasResult !== 0) throw new InvalidSaveError("its test has ended");
 	body.skipBytes(RESULT_BYTES);
-	const { parts } = body.words("parts", "");
+	const { proofParts } = body.words("proofParts", "");
 	// Files without this field are for version 1 of proofs, which needs the residues of other iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	const residues = Object.fromEntries(Array.from(RESIDUES_BY_STATE[state] ?? "", (name) => [name, body.residue()]));
@@ -83,17 +86,17 @@ function readPrp(body: BodyReader, exponent: number, counter: number, version: n
 
 	const isChecking = state >= 25;
 	// Prime95 decreases its counter by one in state 24, and by a block during the check.
-	const iteration = isChecking ? endsAt : counter + (state === 24 ? 1 : 0);
+	const iteration = isChecking ? nextCheckAt : counter + (state === 24 ? 1 : 0);
 	let current: Point = { iteration, shift, residue: x };
 	// In the states that do everything twice, the test resumes from the second run.
-	if (state === 10 || state === 11) current = { iteration: state === 10 ? startsAt : counter, shift: otherShift, residue: a };
+	if (state === 10 || state === 11) current = { iteration: state === 10 ? lastCheckAt : counter, shift: altShift, residue: a };
 	let verified = current;
 	let gerbicz: GerbiczState | undefined;
 	if (u !== undefined && d !== undefined) {
-		verified = { iteration: startsAt, shift: shiftBefore(shift, iteration - startsAt, exponent), residue: u };
+		verified = { iteration: lastCheckAt, shift: shiftBefore(shift, iteration - lastCheckAt, exponent), residue: u };
 		gerbicz = { block, product: state === 24 ? productOf(d, x, exponent) : d, checkDue: isChecking };
 	}
-	const proofPower = parts === 1 && proofVersion === 2 ? power : 0;
+	const proofPower = proofParts === 1 && proofVersion === 2 ? power : 0;
 	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proofPower };
 }
 
@@ -117,7 +120,6 @@ class BodyReader {
 		return value;
 	}
 
-	/** Reads one word for each name. */
 	words<Name extends string>(...names: readonly Name[]): Record<Name, number> {
 		return Object.fromEntries(names.map((name) => [name, this.word()])) as Record<Name, number>;
 	}

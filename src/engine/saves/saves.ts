@@ -39,7 +39,6 @@ export class SaveStore {
 	readonly #previous: string;
 	readonly #onWarning: (line: string) => void;
 
-	/** onWarning: called with one line for the user for each file that is rejected. */
 	constructor(folder: string, name: string, onWarning: (line: string) => void) {
 		this.#latest = join(folder, `${name}.save`);
 		this.#previous = join(folder, `${name}.previous.save`);

@@ -14,7 +14,7 @@ import { fullTestIterations } from "./sequence.ts";
 export class LaneSequences {
 	/** Squarings done so far. */
 	iteration = 0;
-	/** The final point of each test that has reached it. */
+	/** The final "point" (iteration, shift and x) of each test that has ended. */
 	readonly finalPoints: (Point | undefined)[] = [];
 	readonly #kind: TestKind;
 	readonly #squarer: LaneSquarer;
@@ -42,15 +42,15 @@ export class LaneSequences {
 		this.#previousProducts = this.#products;
 	}
 
-	/** The squarings left until a test with `length` squarings is complete. For PRP that includes the rest of its last block, for the check. */
-	squaringsTo(length: number): number {
-		const end = this.#kind === "LL" ? length : Math.ceil(length / this.#blockLength) * this.#blockLength;
+	/** The squarings left until a test with this many iterations is complete. For PRP that includes the rest of its last block, for the check. */
+	squaringsTo(iterations: number): number {
+		const end = this.#kind === "LL" ? iterations : Math.ceil(iterations / this.#blockLength) * this.#blockLength;
 		return Math.max(0, end - this.iteration);
 	}
 
 	/** Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of squarings done. */
 	advance(count: number): number {
-		const nextEnd = Math.min(...this.#iterationCounts.filter((length) => length > this.iteration));
+		const nextEnd = Math.min(...this.#iterationCounts.filter((end) => end > this.iteration));
 		const blockEnd = (Math.floor(this.iteration / this.#blockLength) + 1) * this.#blockLength;
 		const squarings = Math.min(count, nextEnd - this.iteration, blockEnd - this.iteration);
 		if (this.#kind === "LL") this.#shifts = this.#squarer.squareMinusTwo(squarings, this.#shifts);

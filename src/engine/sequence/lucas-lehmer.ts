@@ -9,7 +9,7 @@ import { HALF_GCD_MODULE, jacobi } from "../integers/half-gcd.ts";
 import { bytesToBigInt, isZero, smallResidue } from "../integers/residue-bytes.ts";
 import { Sequence, type SequenceOptions, unshifted } from "./sequence.ts";
 
-/** The minimum time between two checks, as a multiple of the time that one takes. The check at the end of the test has a lower minimum. */
+/** The minimum time between two checks, as a multiple of the time that one takes. The last check may come sooner, as no other follows it. */
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
 /** The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits. */

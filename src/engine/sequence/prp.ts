@@ -1,12 +1,13 @@
-// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N. Starting from 3, the test squares p times modulo N, so its i-th value,
-// or "residue", is x(i) = 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
+// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N. Starting from 3, the test squares p times modulo N, so
+// its i-th value, or "residue", is x(i) = 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
 //
 // Every squaring is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). Starting at the last verified iteration v, the squarings are
 // divided into blocks of length L, and the residue at the end of each block is multiplied into a running product:
 //     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
 // L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example, with v = 0 and L = 2:
 //     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
-// Practically every error breaks this equation, and checking it costs only L squarings, however many blocks it covers.
+// Practically every error breaks this equation, and checking it costs only L squarings, however many blocks it covers. Shifted values are also a
+// sequence of squarings, so the equation holds for them too.
 import { hash } from "node:crypto";
 import type { Pause } from "../host/thread-task.ts";
 import { isZero, smallResidue } from "../integers/residue-bytes.ts";

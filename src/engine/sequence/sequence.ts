@@ -1,6 +1,6 @@
 // The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the probable-prime test (PRP) and P-1 factoring. Each
-// repeatedly squares or multiplies one value, the "residue", and checks it now and then. After an error it rolls back to the last verified point. The loop that
-// drives a sequence is in sequence-run.ts.
+// repeatedly squares or multiplies one value, the "residue", and checks it now and then. After an error it rolls back to the last verified
+// "point" (an iteration with its residue). The loop that drives a sequence is in sequence-run.ts.
 //
 // The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a random shift, two runs of a test compute with
 // different numbers, so the same bug is unlikely to give both the same wrong result.
@@ -13,7 +13,6 @@ import type { Squarer } from "../squaring/squarer.ts";
 
 export interface SequenceOptions {
 	readonly squarer: Squarer;
-	/** Number of squarings requested. */
 	readonly iterations: number;
 	/** The shift of the start value. It is ignored when a sequence is resumed. Default: random. */
 	readonly shift?: number;

@@ -1,7 +1,7 @@
 // Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact and slow, and simple enough to be checked by
 // reading. It is used for small exponents, for moduli other than 2^p - 1, and as the reference for the fast kernels.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
-import type { Digits, Residue, Squarer } from "./squarer.ts";
+import type { Digits, Product, Residue, Squarer } from "./squarer.ts";
 
 export class BigIntSquarer implements Squarer {
 	/** Number of bits of the modulus. */
@@ -96,7 +96,7 @@ export class BigIntSquarer implements Squarer {
 		return [1];
 	}
 
-	multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Iterable<number> {
+	multiplySlots(products: readonly Product[]): Iterable<number> {
 		for (const [to, a, b] of products) this.#slots[to] = this.#reduce(this.#slot(a) * this.#slot(b));
 		return [1];
 	}

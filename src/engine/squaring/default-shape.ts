@@ -1,32 +1,33 @@
 // Predicts the fastest "shape" for a Fourier transform of a given length, and lists the similar shapes that tune.ts measures against it. A shape
-// (transform/shape.ts) arranges the data as a matrix. It says how many radix-4 stages run along the rows and how many along the columns, and how many
-// columns are processed together as a group. It does not affect the results, only the speed. All constants here come from measurements.
+// (transform/shape.ts) arranges the data as a matrix, and affects only the speed. Along the columns run a first stage of radix `points`, an optional
+// one of radix `oddRadix`, and `columnStages` of radix 4; they work on `groupColumns` columns at a time. Along the rows run `rowStages` of radix 4.
+// The "kernel" is the build of the transform's code, with vectors of `lanes` doubles. All constants here come from measurements.
 import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
+/** Threads share the work by groups of columns. */
 const GROUPS_PER_THREAD = 4;
 
 /** Returns a shape that was within about 3 % of the fastest on the machines measured. */
 export function defaultShape(length: number, kernel: KernelName | LaneKernelName, threads = 1): Shape {
 	const { lanes, independentLanes } = variantOf(kernel);
-	// "Wide" vectors are those of AVX-512.
-	const wide = isWide(lanes);
+	const isAvx512 = isWide(lanes);
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
 	// Longer transforms do not fit the third-level cache, so their columns are processed in groups of a fixed width.
-	const isLong = length > (wide ? 1.5 : 1) * 2 ** 20;
-	const groupColumnsIfLong = wide ? NARROW_GROUP_COLUMNS : 32;
+	const isLong = length > (isAvx512 ? 1.5 : 1) * 2 ** 20;
+	const groupColumnsIfLong = isAvx512 ? NARROW_GROUP_COLUMNS : 32;
 	const bestRowStages = (stages: number, oddRadix: number): number => {
 		// Short transforms do all stages in the row pass.
 		if (stages <= 4) return stages;
 		// Two rows should fit the second-level cache.
-		if (wide) return Math.min(stages - 1, isLong ? 5 : 6);
+		if (isAvx512) return Math.min(stages - 1, isLong ? 5 : 6);
 		return Math.min(Math.max(stages - 2, oddRadix > 1 ? 5 : 4), 6);
 	};
 	const penalty = ({ points, oddRadix, columnStages, rowStages, columns, groupColumns }: Shape): number => {
 		const bestGroupColumns = isLong ? groupColumnsIfLong : columns / groups;
-		// `points` and `oddRadix` are the radices of the other stages. Without AVX-512, 8 and 7 beat 14 in long transforms, and lose in short ones.
-		const isSlow = !wide && (length > 2 ** 16 ? points === 14 : points === 8 && oddRadix === 7);
+		// Some lengths can start with radix 14, or with radix 8 and then 7. Without AVX-512, the first is slower in long transforms, the second in short ones.
+		const isSlow = !isAvx512 && (length > 2 ** 16 ? points === 14 : points === 8 && oddRadix === 7);
 		// The weights rank the criteria: first avoid slow radices, then match the row stages, then the width of the groups.
 		return (
 			(isSlow ? 1_000 : 0) +

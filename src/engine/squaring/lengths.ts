@@ -15,10 +15,10 @@ export function supportedLength(length: number, kernel: KernelName): number {
 }
 
 /**
- * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. They were measured at 59 lengths with all words
- * checked. Each is the size at which the largest rounding error of a whole test is expected to be 0.37, minus a margin of 0.09 bits (0.12 below 2K
- * words). The expectation was extrapolated from some thousand iterations with the tail of the normal distribution. No radix deviated from the line by
- * more than 0.03, and no length by more than 0.1.
+ * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. Each is the size at which the largest rounding error of
+ * a whole test is expected to be 0.37, minus a margin of 0.09 bits (0.12 below 2K words). The errors of all words were measured for a few thousand
+ * iterations at 59 lengths, and extrapolated with the tail of the normal distribution. No length deviated from this curve by more than 0.1 bits, and
+ * no radix of the transform's first stage by more than 0.03.
  */
 const BITS_PER_WORD = [
 	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19, 17.9,
@@ -31,10 +31,10 @@ const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 }
 /** Bits per word to subtract if the kernel has no fused multiply-add. */
 const NO_FMA_PENALTY = 0.06;
 
-/** Bits per word to add if the transform's weights all come from a table, and so are correctly rounded, instead of being computed on the fly. */
+/** Bits per word to add if the weights (factors applied to the words before the transform) come from a table, and so are correctly rounded. */
 const TABLED_WEIGHTS_BONUS = 0.09;
 
-/** The largest p that this length can square reliably. The default kernel gives the limit for squaring several numbers side by side. */
+/** The largest p that this length can square reliably. The default is a kernel that squares several numbers at once, and has no table of weights. */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
 	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
 	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);

@@ -6,7 +6,6 @@ import type { KernelChoice } from "../limits.ts";
 import { longestWithTabledWeights } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
-import { supportsLength } from "./lengths.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
 import { defaultShape } from "./default-shape.ts";
 import { ROUND_OFF_LIMIT } from "./squarer.ts";
@@ -16,8 +15,9 @@ import { LaneSquarer } from "./transform-squarer.ts";
 const SHORT_LENGTH = 256;
 /** Two squarings, because the first of a call takes another code path: it checks the rounding of all words, and later ones only of a part. */
 const CHECK_SQUARINGS = 2;
+/** The transform splits the test number into words of this size, about as in a real test. */
 const BITS_PER_WORD = 19;
-/** Where a product of polynomials goes: coefficient 1 into slot 0, the others nowhere. Length 12 needs stages of both radix 3 and radix 4. */
+/** A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4. Coefficient 1 is stored in slot 0, and -1 discards one. */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
 
 /** A list of kernels, probably the fastest first. A kernel drops out when it fails a check. Each check takes a few milliseconds. */
@@ -41,11 +41,6 @@ export class TrustedKernels {
 	/** The kernels that pass the check with a short transform. */
 	all(): readonly KernelName[] {
 		return this.#candidates.filter((kernel) => this.passesCheck(kernel));
-	}
-
-	/** The kernel that is probably the fastest for this length. Some kernels do not support all lengths. */
-	fastestFor(length: number): KernelName | undefined {
-		return this.usable.find((kernel) => supportsLength(kernel, length));
 	}
 
 	/** All kernels that have not failed a check so far. */
@@ -86,7 +81,7 @@ export function chosenFirst(
 /** The smallest shape that runs the same code as this one. Checking that instead is much faster. */
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathKey(shape);
-	// The shortest length with these chunks and lanes has one stage of radix 4. Each further stage makes it four times as long.
+	// Starts at the length that has the same first stages and a single stage of radix 4 (transform/shape.ts). Each further one multiplies it by 4.
 	for (let length = 8 * shape.chunks * shape.ownLanes; ; length *= 4) {
 		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find((other) => codePathKey(other) === code);
 		if (equivalent !== undefined) return equivalent;
@@ -103,12 +98,13 @@ function codePathKey(shape: Shape): string {
 	return [points, oddRadix, rows, columnStages > 0, length <= longestWithTabledWeights(shape), shape.groups === 1].join(" ");
 }
 
-/** Whether the kernel computes the same residues as BigInt, in each lane if the lanes are independent. */
+/** Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them. Some kernels hold one residue in each SIMD lane. */
 function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, multipliesPolynomials: boolean): boolean {
 	const exponent = 2 * Math.floor((BITS_PER_WORD * shape.length) / 2) + 1;
-	const references = Array.from({ length: shape.lanes / shape.ownLanes }, () => new BigIntSquarer(exponent, 2));
-	// The shifts determine in which word "- 2" is applied: an odd word in the first squaring, an even one in the second. Both are far from word 0,
-	// which is a trivial case.
+	const residueCount = shape.independentLanes ? shape.lanes : 1;
+	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, 2));
+	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". These shifts put it into an odd word of the number in the first squaring, and an even one
+	// in the second. Both are far from word 0, whose roots of unity are all 1.
 	const oddWord = 2 * Math.floor(shape.length / 5) + 1;
 	const shifts = references.map((_, lane) => Math.ceil((BITS_PER_WORD * oddWord) / 2) + lane);
 	// The start value is a power of 3 with almost as many bits as fit. Its bits have no pattern.

@@ -62,7 +62,8 @@ const MAX_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as c
 /** More slots would save almost no time. */
 const MAX_SLOTS = 5_000;
 
-interface Choice {
+/** What to create. Without `kernel`, the fastest one is used. */
+interface SquarerSpec {
 	readonly length: number;
 	readonly slots: number;
 	readonly coefficients?: number;
@@ -162,7 +163,7 @@ export class SquarerSource {
 		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) return new BigIntSquarer(exponent, slots);
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
-		// Only WebAssembly kernels support all lengths, so machine code is never the second choice.
+		// Only WebAssembly kernels support all lengths, so machine code is never the second spec.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
 		return this.#create(exponent, { length: isNextKernel ? length : nextLength(length), slots, coefficients, kernel: other });
@@ -195,20 +196,20 @@ export class SquarerSource {
 	}
 
 	/** Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so that their memory is known in advance. */
-	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: Choice) {
+	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;
 		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
 		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
-		const kernel = requestedKernel ?? measuredKernel ?? kernels.fastestFor(length) ?? "wasm-128";
+		const kernel = requestedKernel ?? measuredKernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 		const threads = usefulThreads(length, this.#options.threads);
 		const measuredShape = shapesFor(length, lanesOf(kernel)).find((shape) => measured?.kernel === kernel && isSameShape(shape, measured));
 		return { shape: measuredShape ?? defaultShape(length, kernel, threads), kernel, threads, slots, coefficients };
 	}
 
-	#create(exponent: number, choice: Choice): Squarer {
-		const { length, slots, coefficients = 0 } = choice;
+	#create(exponent: number, spec: SquarerSpec): Squarer {
+		const { length, slots, coefficients = 0 } = spec;
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
-		const settings = this.#settingsFor(choice);
+		const settings = this.#settingsFor(spec);
 		const { kernel, shape } = settings;
 		if (!this.#options.kernels.passesCheck(kernel, shape, coefficients > 0)) {
 			this.#options.onRefused?.(`${kernel} is not used any more: its results in the self-test were wrong`);

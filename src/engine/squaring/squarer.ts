@@ -8,6 +8,9 @@ export type Digits = Int32Array;
 /** A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less time and memory than the BigInt. */
 export type Residue = bigint | Uint8Array;
 
+/** A multiplication: slot `to` becomes slot `a` times slot `b`. */
+export type Product = readonly [to: number, a: number, b: number];
+
 /** If a result of the transform is farther than this from the nearest integer, it may have been rounded to the wrong one. */
 export const ROUND_OFF_LIMIT = 0.4;
 
@@ -23,12 +26,11 @@ export interface Squarer {
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;
-	/** Returns a copy of x, much faster than read(). To avoid an allocation, it may overwrite `spent`, an earlier copy that is no longer needed. */
-	save(spent?: Digits): Digits;
+	/** Returns a copy of x, much faster than read(). To avoid an allocation, it may overwrite `reusable`, an earlier copy that is no longer needed. */
+	save(reusable?: Digits): Digits;
 	restore(digits: Digits): void;
 	/** Converts another residue without changing x. This is fast for small numbers. */
 	digitsOf(residue: Residue): Digits;
-	/** Converts saved digits to bytes. */
 	bytesOf(digits: Digits): Uint8Array;
 	square(count: number): void;
 	/** For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n is the number with these bits. */
@@ -51,8 +53,8 @@ export interface Squarer {
 	 * the share of the work that it did.
 	 */
 	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
-	/** For each product, slot `to` becomes slot `a` times slot `b`. The products must be independent. Iterate as for multiplyPolynomials(). */
-	multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Iterable<number>;
+	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
+	multiplySlots(products: readonly Product[]): Iterable<number>;
 	/** Returns and resets the largest rounding error: the distance of a result from an integer, 0 to 0.5. It is 0 for BigInt. */
 	takeRoundOff(): number;
 	/** Frees threads and memory. It may be called more than once. */

@@ -48,9 +48,9 @@ export class TransformSquarer extends Transform implements Squarer {
 		return this.bytesOf(this.save());
 	}
 
-	save(spent?: Digits): Digits {
+	save(reusable?: Digits): Digits {
 		this.#freeTemporaries();
-		return this.readWords(spent && [spent])[0]!;
+		return this.readWords(reusable && [reusable])[0]!;
 	}
 
 	restore(digits: Digits): void {

@@ -33,13 +33,13 @@ const IMPROVEMENT_RATIO = 0.97;
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
 	let best: PlanEntry | undefined;
-	const isKnown = (entry: PlanEntry): boolean => entry.kernel === known?.kernel && isSameShape(entry, known);
-	const score = (entry: PlanEntry): number => entry.msPerIteration * (isKnown(entry) ? IMPROVEMENT_RATIO : 1);
-	const totals: Totals = { ms: 0, cpuMs: 0 };
+	const isPreviousBest = (entry: PlanEntry): boolean => entry.kernel === known?.kernel && isSameShape(entry, known);
+	const score = (entry: PlanEntry): number => entry.msPerIteration * (isPreviousBest(entry) ? IMPROVEMENT_RATIO : 1);
+	const totals = { wallMs: 0, cpuMs: 0 };
 	const firstLength = lengthFor(exponent, kernels[0]);
 	for (const kernel of kernels) {
 		const length = supportedLength(lengthFor(exponent, kernel), kernel);
-		// Kernels are compared only if they have the same length.
+		// The result is stored for one length, so a kernel that needs another length for this exponent is left out.
 		if (length !== firstLength && kernels.length > 1) continue;
 		const usedThreads = usefulThreads(length, threads);
 		for (const shape of candidateShapes(length, kernel, usedThreads)) {
@@ -53,29 +53,23 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 		}
 	}
 	if (best === undefined) throw new RangeError("no kernel to time");
-	const wasBusy = totals.cpuMs < MIN_CPU_SHARE * usefulThreads(best.length, threads) * totals.ms;
+	const wasBusy = totals.cpuMs < MIN_CPU_SHARE * usefulThreads(best.length, threads) * totals.wallMs;
 	if (wasBusy) return { ...best, wasBusy };
-	return isKnown(best) && known?.wasBusy !== true ? { ...best, isSettled: true } : best;
-}
-
-/** The wall-clock time and the processor time of all timed runs. */
-interface Totals {
-	ms: number;
-	cpuMs: number;
+	return isPreviousBest(best) && known?.wasBusy !== true ? { ...best, isSettled: true } : best;
 }
 
 /** WebAssembly needs a warm-up, during which V8 optimises the code. */
 const WARM_UP_MS = 30;
 
-/** Times up to five runs, about `ms` in total, and returns the best milliseconds per squaring. This overwrites the squarer's residue. */
-export function timeSquarer(squarer: Squarer, ms: number, totals: Totals = { ms: 0, cpuMs: 0 }): number {
+/** Returns the best milliseconds per squaring of up to five runs, which take about `ms` and are added to `totals`. It overwrites the squarer's value. */
+export function timeSquarer(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }): number {
 	squarer.load(3n ** 40n);
 	const timeRun = (count: number) => {
 		const start = performance.now();
 		const cpuBefore = 1_000 * cpuSeconds();
 		squarer.square(count);
 		const tookMs = performance.now() - start;
-		totals.ms += tookMs;
+		totals.wallMs += tookMs;
 		totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;
 		return tookMs / count;
 	};

@@ -2,7 +2,7 @@
 import type { KernelName } from "../../../src/engine/kernel/variants.ts";
 import { availableKernels, laneKernel } from "../../../src/engine/squaring/kernels.ts";
 import { lanesOf } from "../../../src/engine/kernel/variants.ts";
-import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
+import { lengthFor, supportsLength } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
@@ -20,7 +20,7 @@ export function createSquarer(
 	const kernels = new TrustedKernels(availableKernels());
 	const { slots = 0, coefficients = 0 } = options;
 	const length = options.length ?? lengthFor(exponent, options.kernel ?? kernels.first, Math.max(1, coefficients / 2));
-	const kernel = options.kernel ?? kernels.fastestFor(length) ?? "wasm-128";
+	const kernel = options.kernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 	return new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1, slots, coefficients });
 }
 
