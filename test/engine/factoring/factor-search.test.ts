@@ -50,15 +50,15 @@ function from(squarer: (slots?: number, coefficients?: number) => Squarer, slots
 	};
 }
 
-/** The prime factors below 2^28 of 2^exponent - 1, by division. */
+/** The prime factors below 2^26 of 2^exponent - 1. Below that limit, the products are exact in doubles. */
 function smallFactors(exponent: number): bigint[] {
 	const factors: bigint[] = [];
-	for (let q = 2 * exponent + 1; q < 2 ** 28; q += 2 * exponent) {
+	const bits = Array.from(exponent.toString(2), Number);
+	for (let q = 2 * exponent + 1; q < 2 ** 26; q += 2 * exponent) {
 		if (q % 8 !== 1 && q % 8 !== 7) continue;
-		const modulus = BigInt(q);
-		let power = 1n;
-		for (const bit of exponent.toString(2)) power = (power * power * (bit === "1" ? 2n : 1n)) % modulus;
-		if (power === 1n && isPrime(q)) factors.push(modulus);
+		let power = 1;
+		for (const bit of bits) power = (power * power * (bit + 1)) % q;
+		if (power === 1 && isPrime(q)) factors.push(BigInt(q));
 	}
 	return factors;
 }
@@ -212,14 +212,13 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it("find known factors near 1.2 million with the smallest sufficient bounds", async () => {
-		const [first, ...others] = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 });
-		for (const row of [first, others.at(-1)]) {
-			if (row === undefined) throw new Error("no known factors");
-			const squarers = from((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
-			expect((await find(row.exponent, row, { squarers })) ?? 1n, JSON.stringify(row)).toBe(candidateFor(row));
-		}
-	});
+	const findsKnownFactor = (index: number) => async () => {
+		const row = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index)!;
+		const squarers = from((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
+		expect(await find(row.exponent, row, { squarers }), JSON.stringify(row)).toBe(candidateFor(row));
+	};
+	it("find a known factor just below 1.2 million with the smallest sufficient bounds", { tags: "long" }, findsKnownFactor(0));
+	it("find one just above 1.2 million, where the greatest common divisor is computed in a thread", findsKnownFactor(-1));
 
 	it.each([
 		{ slots: 100, later: 100 },

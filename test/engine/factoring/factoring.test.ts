@@ -71,11 +71,11 @@ describe("a range of factors", () => {
 	});
 
 	it("resumes where it was stopped", async () => {
-		const range = { exponent, fromK: 1e9, toK: 2e12 };
+		const range = { exponent, fromK: 1e4, toK: 2e7 };
 		const stop = new AbortController();
 		let reached = 0;
 		let ms = 0;
-		// A clock of its own: the stop comes after a time that is worth a note, and too short for one in which the machine slept.
+		// A fake clock: the stop comes late enough for the progress to be saved, but too early to count as a suspension of the machine.
 		setClock(() => ms);
 		const found = new Factoring(factoringOptions()).trialFactor(range, stop.signal, (k) => {
 			reached = k;
@@ -83,14 +83,15 @@ describe("a range of factors", () => {
 			stop.abort();
 		});
 		await expect(found).rejects.toThrow("aborted");
-		vi.restoreAllMocks();
 		const again = new AbortController();
 		let first = 0;
 		const resumed = new Factoring(factoringOptions()).trialFactor(range, again.signal, (k) => {
 			first ||= k;
+			ms += 2_000;
 			again.abort();
 		});
 		await expect(resumed).rejects.toThrow("aborted");
+		vi.restoreAllMocks();
 		expect(first).toBeGreaterThan(reached);
 	});
 });

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import {
 	type Engine,
@@ -18,21 +18,36 @@ import { openNativeLibrary } from "../../../src/engine/native/native-library.ts"
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
 
-const BIG = 216_091;
-/** Long enough to be told of, and to be killed, before it is over. */
+const BIG = 132_049;
+/** Progress is reported twice a second. A throttled process gets to its reports with a fraction of the work. */
+const SLOW = { throttle: 15 } as const;
+/** A test with this many squarings outlasts its observer, but is too short for the engine to measure the shapes of its transform first. */
+const MANY_ITERATIONS = 60_000;
+/** This takes long enough to report progress, and to be killed, before it ends. */
 const SECONDS = { exponent: 1_973_431, iterations: 10_000, res64: "F18EADC267DE6FC1" } as const;
 
 describe("the pool", () => {
 	const open: Engine[] = [];
 	const log: string[] = [];
 	let dataDir = "";
-	/** Beside other tests the lowest priority would take minutes. */
+	/** The priority is normal, because at the lowest one the other test files would starve these processes. */
 	const engine = async (options: Partial<EngineOptions> = {}): Promise<Engine> => {
 		const made = await createEngine({ workers: 2, threads: 1, nice: 0, onLog: (line) => log.push(line), ...options });
 		open.push(made);
 		return made;
 	};
 
+	// Without this cache, each compute process would strip the types from the engine's sources again.
+	beforeAll(async () => {
+		const cache = await mkdtemp(join(tmpdir(), "compile-cache-"));
+		vi.stubEnv("NODE_COMPILE_CACHE", cache);
+		// A process fills the cache only if it exits normally, which this one does at once, because it has no parent to give it orders.
+		execFileSync(process.execPath, [join(import.meta.dirname, "../../../src/engine/process/compute-main.ts")]);
+		return async () => {
+			vi.unstubAllEnvs();
+			await rm(cache, { recursive: true });
+		};
+	});
 	beforeEach(async () => {
 		dataDir = await mkdtemp(join(tmpdir(), "engine-"));
 		log.length = 0;
@@ -97,7 +112,7 @@ describe("the pool", () => {
 	});
 
 	it("saves when aborted, resumes from there, and ignores a damaged save", async () => {
-		const made = await engine({ dataDir });
+		const made = await engine({ dataDir, ...SLOW });
 		const reason = new Error("enough");
 		const first = new AbortController();
 		let reached = 0;
@@ -125,14 +140,14 @@ describe("the pool", () => {
 	});
 
 	it("tests small exponents side by side while another process has a long test", async () => {
-		const made = await engine();
+		const made = await engine(SLOW);
 		const reason = new Error("enough");
 		const stop = new AbortController();
 		const begun = new Set<number>();
 		const onProgress = ({ exponent }: TestProgress): void => {
 			if (begun.add(exponent).size === 2) stop.abort(reason);
 		};
-		const long = made.test(3_000_017, { factorFirst: false, signal: stop.signal });
+		const long = made.test(1_000_003, { iterations: MANY_ITERATIONS, signal: stop.signal });
 		const short = [85_009, 85_021, 85_027, 85_037, 85_049, 85_061, 85_081, 85_087].map((exponent) =>
 			made.test(exponent, { factorFirst: false, signal: stop.signal, onProgress }),
 		);
@@ -141,8 +156,8 @@ describe("the pool", () => {
 	});
 
 	it("tests small exponents side by side, rejects each at once when aborted, and resumes from their saves", async () => {
-		const made = await engine({ dataDir, workers: 1 });
-		const exponents = Array.from({ length: 1000 }, (_, i) => 85_001 + i)
+		const made = await engine({ dataDir, workers: 1, ...SLOW });
+		const exponents = Array.from({ length: 1000 }, (_, i) => 40_001 + i)
 			.filter((n) => isPrime(n))
 			.slice(0, 8);
 		const reason = new Error("enough");
@@ -170,7 +185,7 @@ describe("the pool", () => {
 	});
 
 	it("reports the progress and the common end time of tests that run side by side", async () => {
-		const pool = await engine({ workers: 1 });
+		const pool = await engine({ workers: 1, ...SLOW });
 		const stop = new AbortController();
 		const exponents = [60_013, 60_017, 60_029, 60_037, 60_041, 60_077, 60_083, 60_089];
 		const whole: OverallProgress[] = [];
@@ -193,10 +208,10 @@ describe("the pool", () => {
 	});
 
 	it("repeats the tests of a compute process that was killed, from their saves", async () => {
-		const made = await engine({ dataDir, workers: 1, saveEverySeconds: 0.2 });
+		const made = await engine({ dataDir, workers: 1, saveEverySeconds: 0.2, ...SLOW });
 		let killed = false;
-		const result = made.test(SECONDS.exponent, {
-			iterations: SECONDS.iterations,
+		const result = made.test(374_587, {
+			iterations: 10_000,
 			onProgress: () => {
 				if (killed) return;
 				killed = true;
@@ -205,7 +220,7 @@ describe("the pool", () => {
 		});
 		// The tests behind it must not be lost either.
 		const others = [1279, 1283].map((exponent) => made.test(exponent));
-		expect(residueOf(await result)).toBe(SECONDS.res64);
+		expect(residueOf(await result)).toBe("DB4CA1FAD1C3E276");
 		expect((await Promise.all(others)).map(({ prime }) => prime)).toEqual([true, false]);
 		expect(killed).toBe(true);
 		expect(log.join()).toContain("died");
@@ -234,9 +249,9 @@ describe("the pool", () => {
 		const onReady = (report: KernelReport): void => {
 			if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
 		};
-		const made = await engine({ workers: 1, kernel: "native", onReady });
-		expect(residueOf(await made.test(1_973_431, { iterations: 1_000 }))).toBe("0790CA11ADAA47E3");
-		expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1973431"]);
+		const made = await engine({ workers: 1, kernel: "native", onReady, ...SLOW });
+		expect(residueOf(await made.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
+		expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
 		expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
 		expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
 	});
@@ -263,10 +278,10 @@ describe("the pool", () => {
 		expect(await made.factor(67, { method: "P-1", b1: 2677 })).toMatchObject({ method: "P-1", factor: "193707721", b1: 2677 });
 		expect(await made.factor(67, { method: "P-1", b1: 2676 })).toMatchObject({ factor: null });
 		expect(await made.factor(60_000_359, { method: "TF", from: 38, bits: 41 })).toMatchObject({ factor: null, from: 38, bits: 41 });
-		// Deeper than pays: nothing is done. With the depth that pays, whole bits.
+		// Nothing is done beyond the worthwhile depth. A search up to that depth ends at a whole number of bits.
 		expect(await made.factor(1_000_003, { method: "TF", from: 70 })).toMatchObject({ factor: null, from: 70, bits: 70 });
 		expect(await made.factor(1_000_000_007, { method: "TF", from: 85 })).toMatchObject({ factor: null, from: 85, bits: 85 });
-		const paying = await made.factor(1_000_003, { method: "TF", from: 40 });
+		const paying = await made.factor(200_003, { method: "TF", from: 40 });
 		expect(paying).toMatchObject({ bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)) });
 		const pays = { method: "P-1", b1: "auto", factoredBits: 75, testsSaved: 1 } as const;
 		expect(await made.factor(1_000_003, pays)).toMatchObject({ method: "P-1", b1: 0, factor: null });
@@ -274,7 +289,7 @@ describe("the pool", () => {
 	});
 
 	it("saves the progress of trial factoring when aborted, and resumes from there", async () => {
-		const made = await engine({ dataDir, workers: 1 });
+		const made = await engine({ dataDir, workers: 1, ...SLOW });
 		const done = async (reports: number): Promise<number> => {
 			const abort = new AbortController();
 			const shares: number[] = [];
@@ -311,7 +326,7 @@ describe("the pool", () => {
 			spent.push({ cpu: made.cpuSeconds(), at: performance.now() / 1_000 });
 			if (spent.length === 5) see(msPerIteration);
 		};
-		const test = made.test(SECONDS.exponent, { factorFirst: false, signal: stop.signal, onProgress });
+		const test = made.test(SECONDS.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
 		const ms = await seen;
 		const [first, last] = [spent[1]!, spent[4]!];
 		const share = (last.cpu - first.cpu) / (last.at - first.at);
