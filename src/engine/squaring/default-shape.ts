@@ -26,7 +26,7 @@ export function defaultShape(length: number, kernel: KernelName | LaneKernelName
 	};
 	const penalty = ({ points, oddRadix, columnStages, rowStages, columns, groupColumns }: Shape): number => {
 		const bestGroupColumns = isLong ? groupColumnsIfLong : columns / groups;
-		// Some lengths can start with radix 14, or with radix 8 and then 7. Without AVX-512, the first is slower in long transforms, the second in short ones.
+		// Some lengths can start with radix 14, or with 8 and then 7. Without AVX-512, 14 is slower in long transforms, and 8 with 7 in short ones.
 		const isSlow = !isAvx512 && (length > 2 ** 16 ? points === 14 : points === 8 && oddRadix === 7);
 		// The weights rank the criteria: first avoid slow radices, then match the row stages, then the width of the groups.
 		return (

@@ -213,7 +213,8 @@ describe("both stages of P-1", () => {
 	});
 
 	const findsKnownFactor = (index: number) => async () => {
-		const row = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index)!;
+		const row = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index);
+		if (row === undefined) throw new Error("no known factors");
 		const squarers = from((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
 		expect(await find(row.exponent, row, { squarers }), JSON.stringify(row)).toBe(candidateFor(row));
 	};
