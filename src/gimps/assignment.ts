@@ -103,9 +103,8 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 		const parts = { ...splitFields(rest), bounds: prefix === undefined ? undefined : parseBoundsPrefix(prefix) };
 		const parse = PARSERS.get(keyword.toLowerCase());
 		if (parse !== undefined) return parse(parts);
-		return new Unsupported(
-			UNSUPPORTED_KEYWORD.test(keyword) ? `this program does not do ${keyword}` : `"${keyword}" is not a kind of work`,
-		);
+		if (UNSUPPORTED_KEYWORD.test(keyword)) return new Unsupported(`this program does not do ${keyword}`);
+		return new Unsupported(`"${keyword}" is not a kind of work`);
 	} catch (error) {
 		if (error instanceof Refusal) return error;
 		throw error;

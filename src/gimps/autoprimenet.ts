@@ -1,5 +1,8 @@
 // Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of `gimps-node work`. It is a Python client of GIMPS's server: it writes
 // new assignments to worktodo.txt, and uploads results, proofs and progress. It is started through bin/start-autoprimenet.py, which adapts it to this program.
+//
+// AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork() makes the child exit, and the loop in start() runs a new
+// one. To spare the server, the child ignores such requests until it has run for a minimum time, which doubles for as long as no work arrives.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -16,9 +19,8 @@ const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.
 const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
 
-/** While the server has no work, the time between requests doubles, from the minimum up to the maximum. */
-const MIN_WAIT_SECONDS = 30;
-const MAX_WAIT_SECONDS = 3_600;
+const MIN_BACKOFF_SECONDS = 30;
+const MAX_BACKOFF_SECONDS = 3_600;
 /** A busy server usually answers within two minutes. */
 const RETRY_DELAYS_SECONDS = [10, 30, 60];
 
@@ -49,7 +51,7 @@ export class AutoPrimeNet {
 	#stopped = new AbortController();
 	/** Set when the child prints a RETRYABLE_ERROR. */
 	#needsRetry = false;
-	#waitSeconds = MIN_WAIT_SECONDS;
+	#backoffSeconds = MIN_BACKOFF_SECONDS;
 
 	private constructor(options: AutoPrimeNetOptions, file: string, python: string) {
 		this.#options = options;
@@ -77,8 +79,8 @@ export class AutoPrimeNet {
 		this.#stopped = new AbortController();
 		const keepRunning = async (): Promise<void> => {
 			while (!this.#stopped.signal.aborted) {
-				await this.run(this.#waitSeconds);
-				this.#waitSeconds = Math.min(2 * this.#waitSeconds, MAX_WAIT_SECONDS);
+				await this.run(this.#backoffSeconds);
+				this.#backoffSeconds = Math.min(2 * this.#backoffSeconds, MAX_BACKOFF_SECONDS);
 			}
 		};
 		this.#background = keepRunning();
@@ -100,7 +102,7 @@ export class AutoPrimeNet {
 		}
 	}
 
-	/** Runs AutoPrimeNet and returns its exit code. With 0 seconds it exits after one exchange; otherwise at the first requestWork() after that time. */
+	/** Runs AutoPrimeNet and returns its exit code. `seconds` is the minimum time; with 0 it exits after one exchange with the server. */
 	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
 		const { folder, flags, log } = this.#options;
 		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));
@@ -108,7 +110,7 @@ export class AutoPrimeNet {
 		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
 		for (const stream of [child.stdout, child.stderr])
 			createInterface(stream).on("line", (line) => {
-				if (line.includes("Got assignment")) this.#waitSeconds = MIN_WAIT_SECONDS;
+				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;
 				this.#needsRetry ||= RETRYABLE_ERROR.test(line);
 				log(line);
 			});
@@ -124,12 +126,12 @@ export class AutoPrimeNet {
 		});
 	}
 
-	/** Makes the child exit, unless its waiting time is still running. The loop in start() then runs a new child, which requests work. */
+	/** The wrapper treats a line on its stdin as a request to exit. */
 	requestWork(): void {
 		this.#child?.stdin?.write("\n");
 	}
 
-	/** Ends the child, and waits for the loop of start(). Results that are not sent by then are sent after the next start. */
+	/** Ends the child by closing its stdin, and waits for the loop of start(). Results that are not sent by then are sent after the next start. */
 	stop(): Promise<void> {
 		this.#stopped.abort();
 		this.#child?.stdin?.end();
@@ -138,12 +140,12 @@ export class AutoPrimeNet {
 }
 
 /**
- * Finds a Python that can run `code`, which is empty or imports the package Requests. If the package is missing, it is installed into a virtual environment,
- * because Debian, Ubuntu and Homebrew do not let pip change the system's Python (PEP 668). Rejects with EngineError if the user has to install something.
+ * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If the package is missing, it is installed into a virtual
+ * environment, because Debian, Ubuntu and Homebrew do not let pip change the system's Python (PEP 668).
  */
-async function findPython(code: string, environmentDir: string, log: (line: string) => void): Promise<string> {
+async function findPython(probe: string, environmentDir: string, log: (line: string) => void): Promise<string> {
 	const ownPython = join(environmentDir, ...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]));
-	for (const python of [...SYSTEM_PYTHONS, ownPython]) if (await succeeds(python, "-c", code)) return python;
+	for (const python of [...SYSTEM_PYTHONS, ownPython]) if (await succeeds(python, "-c", probe)) return python;
 	for (const python of SYSTEM_PYTHONS) {
 		if (!(await succeeds(python, "--version"))) continue;
 		log(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);

@@ -1,8 +1,9 @@
 // The folder in which `gimps-node work` runs, in the layout that GIMPS's programs share: assignments are lines in worktodo.txt, and results are appended
-// to results.json.txt. The workers (workers.ts) read and change these files through this class.
+// to results.json.txt. The workers of that command read and change these files through this class.
 //
 // Recording a result changes two files: the result is appended, and then the assignment's line is removed. The process may be killed in between, and no
-// result must be lost or written twice. So each recording is first saved in a write-ahead log, recordings.json, which recover() replays at the next start.
+// result may be lost or written twice. So the intended changes (a Recording) are first saved in a write-ahead log, recordings.json, which recover() replays
+// at the next start. Calls of read() and record() are queued and run one at a time. On a full disk they wait until there is space (disk-reserve.ts).
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -32,26 +33,26 @@ export interface RecordOptions {
 	readonly factoringDone?: FactoringDone | undefined;
 	/** Called if the disk is full and the result has to wait in memory. */
 	readonly onWait?: () => void;
-	/** For the first run of a test that found a prime: its saves are kept, and it is listed in `unconfirmed` until markConfirmed() is called. */
+	/** For the first run of a test that found a prime: its save files are kept, and it is listed in `unconfirmed` until markConfirmed() is called. */
 	readonly isUnconfirmed?: boolean;
 }
 
-/** An entry of the write-ahead log. The names of its fields are part of the file format. */
+/** An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names of its fields are part of the file format. */
 interface Recording {
-	/** The key of the assignment's line (see keyOf). */
-	readonly key: string;
-	/** The values to update the line with, or null to remove it. Version 0.1.0 stored the whole new line as a string. */
-	readonly rest: FactoringDone | string | null;
-	/** The exponent whose saves are to be deleted. */
-	readonly tested: number | null;
-	/** The line to add to the unconfirmed primes. */
-	readonly unconfirmed?: string | undefined;
-	/** The file with a certificate's start value, which is to be deleted. Earlier versions stored null if there was none. */
-	readonly used?: string | null | undefined;
-	/** The line to append to the results file, and that file's length before the first attempt. A replay looks for the line from this offset on. */
+	/** Step 1: the text to append to the results file. `offset` is that file's length at the first attempt; a replay looks for the text from there on. */
 	readonly result: { line: ByteString; offset: number | null } | null;
-	/** How many lines matched the key before the first attempt to change one. If a replay finds a different number, the line is already removed. */
+	/** Step 2: identifies the assignment's line in worktodo.txt (see keyOf). */
+	readonly key: string;
+	/** Step 2: the values to update that line with, or null to remove it. Version 0.1.0 stored the whole new line as a string. */
+	readonly rest: FactoringDone | string | null;
+	/** Step 2: how many lines matched the key at the first attempt. If a replay finds a different number, the line was already removed. */
 	count: number | null;
+	/** Step 3: the line to add to the list of unconfirmed primes. */
+	readonly unconfirmed?: string | undefined;
+	/** Step 4: the exponent of a finished test, whose save files are deleted. */
+	readonly tested: number | null;
+	/** Step 4: the input file of a finished certificate (a check of another user's proof), which is deleted. Earlier versions stored null for none. */
+	readonly used?: string | null | undefined;
 }
 
 export class WorkFolder {
@@ -60,11 +61,9 @@ export class WorkFolder {
 	readonly #paths: Readonly<Record<"results" | "recordings" | "unconfirmed", string>>;
 	readonly #worktodo: ReturnType<typeof openWorktodoFile>;
 	readonly #reserve: ReturnType<typeof createDiskReserve>;
-	/** The recordings that are not complete yet. */
-	readonly #recordings = new Set<Recording>();
+	readonly #pendingRecordings = new Set<Recording>();
 	#unconfirmed = new Worktodo("");
-	/** The end of the queue of #enqueue(). */
-	#lastAction: Promise<unknown> = Promise.resolve();
+	#queueTail: Promise<unknown> = Promise.resolve();
 
 	constructor(options: WorkFolderOptions) {
 		const { folder, dataDir } = options;
@@ -87,9 +86,9 @@ export class WorkFolder {
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
 			// Version 0.1.0 stored a single recording, in this file.
 			const oldLog = join(dataDir, "recording.json");
-			const pending = [oldLog, this.#paths.recordings].flatMap((path) => (readJson(path) ?? []) as Recording | Recording[]);
-			for (const recording of pending) this.#recordings.add(recording);
-			for (const recording of pending) await this.#apply(recording);
+			const logged = [oldLog, this.#paths.recordings].flatMap((path) => (readJson(path) ?? []) as Recording | Recording[]);
+			for (const recording of logged) this.#pendingRecordings.add(recording);
+			for (const recording of logged) await this.#apply(recording);
 			rmSync(oldLog, { force: true });
 			await this.#worktodo.withLock(this.#worktodo.resumeMerge);
 			removeTemporaryFiles(folder, dataDir);
@@ -122,7 +121,7 @@ export class WorkFolder {
 			result: result && { line: encodeResult(result), offset: null },
 			count: null,
 		};
-		this.#recordings.add(recording);
+		this.#pendingRecordings.add(recording);
 		if (this.#reserve.isFull()) onWait?.();
 		return this.#enqueue(async () => {
 			try {
@@ -158,7 +157,7 @@ export class WorkFolder {
 		return lines.some((line) => aidField.test(line) && completes(assignment, line));
 	}
 
-	/** Imports a test that Prime95 left unfinished in this folder, if there is one. A run is recognized in the results by its random shift. */
+	/** Imports a test that Prime95 left unfinished in this folder, unless the results show that it has ended. A random number, the shift, identifies the run. */
 	async importPrime95Test(exponent: number, kind: TestKind): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
 		const results = readText(this.#paths.results);
@@ -173,26 +172,27 @@ export class WorkFolder {
 			const worktodo = this.#worktodo.load();
 			const matches = worktodo.matching(key);
 			const [line] = matches;
-			// AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so there is no deadlock.
+			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) await withFileLock(this.#paths.results, lockOptions, () => this.#appendResult(result, line && serverId(line)));
-			// The lines are counted only now, because users may add or remove some while the result waits for a lock or for disk space.
+			// 2. Remove or update the line. The matches are counted only now, because users may edit the file while step 1 waits for disk space.
 			recording.count ??= matches.length;
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
 			this.#worktodo.save(worktodo.replaced(key, updatedLine(recording, line)));
 		});
+		// 3. List a prime for its second run.
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0)
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
-		// A second line for this exponent is a double check, which must not resume from these saves.
+		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not resume from these save files.
 		if (tested !== null) await this.#options.deleteSaves(tested);
 		if (typeof used === "string") rmSync(used, { force: true });
-		this.#recordings.delete(recording);
+		this.#pendingRecordings.delete(recording);
 		// If this fails, the next process replays the recording, and finds that it is complete.
 		attempt(() => this.#saveRecordings(), undefined);
 	}
 
-	/** Appends a result to the results file, unless an earlier attempt did. aid: the current id of its assignment. */
+	/** Appends a result to the results file, unless an earlier attempt did. aid: the id that its assignment has now, which may be new. */
 	#appendResult(result: NonNullable<Recording["result"]>, aid: string | undefined): void {
 		const path = this.#paths.results;
 		const text = readText(path);
@@ -205,21 +205,21 @@ export class WorkFolder {
 		this.#saveRecordings();
 		const { line, offset } = result;
 		if (text.includes(line, offset)) return;
-		// After a power failure the file may end with the first part of this line, which is cut off.
-		const end = line.startsWith(text.slice(offset)) ? Math.min(offset, text.length) : text.length;
-		if (end < text.length) truncateText(path, end);
+		// After a power failure the file may end with the first part of this line. That part is removed.
+		const cleanLength = line.startsWith(text.slice(offset)) ? Math.min(offset, text.length) : text.length;
+		if (cleanLength < text.length) truncateText(path, cleanLength);
 		try {
 			appendText(path, line);
 		} catch (error) {
 			// A full disk leaves half a line, which other programs must not see.
-			attempt(() => truncateText(path, end), undefined);
+			attempt(() => truncateText(path, cleanLength), undefined);
 			throw error;
 		}
 	}
 
 	#saveRecordings(): void {
-		if (this.#recordings.size === 0) rmSync(this.#paths.recordings, { force: true });
-		else writeAtomicallySync(this.#paths.recordings, JSON.stringify([...this.#recordings]));
+		if (this.#pendingRecordings.size === 0) rmSync(this.#paths.recordings, { force: true });
+		else writeAtomicallySync(this.#paths.recordings, JSON.stringify([...this.#pendingRecordings]));
 	}
 
 	#saveUnconfirmed(list: Worktodo): void {
@@ -233,10 +233,9 @@ export class WorkFolder {
 		this.#options.log(message);
 	};
 
-	/** Runs actions one at a time, in the order of the calls. */
 	#enqueue<T>(action: () => Promise<T>): Promise<T> {
-		const result = this.#lastAction.then(action);
-		this.#lastAction = result.catch(() => {});
+		const result = this.#queueTail.then(action);
+		this.#queueTail = result.catch(() => {});
 		return result;
 	}
 }

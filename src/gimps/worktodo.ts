@@ -64,7 +64,7 @@ export class Worktodo {
 	}
 }
 
-/** Returns "keyword,id,exponent", followed by the parameters of the work. A test keeps its key when its line is updated after factoring. */
+/** Returns "keyword,id,exponent,parameters", such as "Factor,N/A,110527,60,64". A test has no parameters here, because factoring changes them. */
 export function keyOf(assignment: Assignment): string {
 	const key = `${assignment.keyword},${assignment.aid?.toUpperCase() ?? ""},${assignment.exponent}`;
 	if (assignment.type === "TF") return `${key},${assignment.from},${assignment.to ?? ""}`;
@@ -72,7 +72,7 @@ export function keyOf(assignment: Assignment): string {
 	return assignment.type === "Cert" ? `${key},${assignment.squarings}` : key;
 }
 
-/** Returns the indexes of the lines that ask for the same work as the key: first those with exactly this key, then those with its keyword, then the rest. */
+/** Returns the indexes of the lines whose keys have the same stablePart() as this key: exact matches first, then those with its keyword, then the rest. */
 export function matchingIndexes(key: string, lines: readonly (Assignment | undefined)[]): readonly number[] {
 	const [keyword, , exponent] = key.split(",");
 	const similarity = (index: number): number => Number(keyOf(lines[index]!) === key) + Number(lines[index]!.keyword === keyword);
@@ -81,7 +81,7 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
 		.toSorted((a, b) => similarity(b) - similarity(a));
 }
 
-/** Drops from a key what AutoPrimeNet, the client of GIMPS's server, may change in a line: the id, the kind of test, and the parameters of Pfactor. */
+/** AutoPrimeNet, the client of GIMPS's server, may change a running line's id, its kind of test, or the parameters of Pfactor. This drops them from a key. */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");
 	if (/test|^doublecheck|^prp/i.test(keyword)) return `test,${exponent}`;

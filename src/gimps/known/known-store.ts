@@ -1,5 +1,5 @@
 // The SQLite database into which `gimps-node known` imports GIMPS's lists of factors and finished tests. It is shared by all nodes that use the data folder,
-// and they can read it even during an import. Factors are verified, so nodes publish them to the network. Everything else never leaves the machine.
+// and they can read it even during an import. Nodes publish the factors to the network, because division verifies them. The rest stays on this machine.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -9,8 +9,8 @@ import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
 /**
- * In these tables, a "reading" is the import of one list. known.reading is the import that first gave a factor of this exponent or, without a factor, the
- * first that mentioned it. `told` stores for each node, by its public key, the last import whose factors it has published.
+ * `readings` has a row for each import of a list. `known` has a row for each exponent (see Fact); if the row has a factor, `reading` is the import that
+ * brought it. `told` stores for each node, by its public key, the last import whose factors that node has published.
  */
 const SCHEMA = `
 	CREATE TABLE readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
@@ -96,10 +96,8 @@ export class KnownStore {
 	/** Returns the factors that were imported after `afterImport`, in ascending order of their exponents. */
 	factors(afterImport: number, aboveExponent: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
 		const sql = "SELECT exponent, factor FROM known WHERE exponent > ? AND reading > ? AND factor IS NOT NULL ORDER BY exponent LIMIT ?";
-		return query<[number, string]>(this.#database, sql, aboveExponent, afterImport, limit).map(([exponent, factor]) => ({
-			exponent,
-			factor,
-		}));
+		const rows = query<[number, string]>(this.#database, sql, aboveExponent, afterImport, limit);
+		return rows.map(([exponent, factor]) => ({ exponent, factor }));
 	}
 
 	/** Returns the exponents whose Mersenne numbers are reported to be composite, in ascending order. */
@@ -121,7 +119,7 @@ export class KnownStore {
 		return this.#reported.get(exponent) as ReportedWork | undefined;
 	}
 
-	/** Takes the lock that lets only one of the nodes publish factors at a time. Returns null if another node holds it. Dispose of it to release it. */
+	/** Lets only one node at a time publish factors; returns null if another one does. The lock is a transaction in an empty database, and ends when disposed of. */
 	lockPublishing(): Disposable | null {
 		const lock = openSqlite(`${this.#path}.turn`);
 		try {
@@ -134,7 +132,7 @@ export class KnownStore {
 		}
 	}
 
-	/** The latest import whose factors were published by this node, or reached it from others. */
+	/** The latest import whose factors the node with this public key has published, or has received from other nodes. */
 	publishedBy(key: string): number {
 		return query<[number]>(this.#database, "SELECT reading FROM told WHERE key = ?", key)[0]?.[0] ?? 0;
 	}

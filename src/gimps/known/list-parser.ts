@@ -27,10 +27,7 @@ type ParsedLine = Fact | "false factor" | "not understood" | null;
 type Columns = ReadonlyMap<string, number>;
 
 /** Used until a header row is seen. Most lists of factors have none. */
-const DEFAULT_COLUMNS: Columns = new Map([
-	["exponent", 0],
-	["factor", 1],
-]);
+const DEFAULT_COLUMNS: Columns = new Map(Object.entries({ exponent: 0, factor: 1 }));
 
 export class ListParser {
 	readonly #from: number;

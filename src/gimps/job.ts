@@ -1,0 +1,145 @@
+// Does the work that one line of worktodo.txt asks for (an assignment), and records its results in the folder. The workers in workers.ts call runJob().
+//
+// A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings that verify another user's proof),
+// or for a primality test. A test is preceded by both searches, because a factor makes it unnecessary. If it finds a prime, the result is written at
+// once, and the folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
+import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofOptions, TestResult, WorkOptions } from "../engine/engine.ts";
+import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
+import { findStartValue } from "./folder-checks.ts";
+import { gimpsCertificate, gimpsFactorResult, gimpsResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
+import type { RecordOptions, WorkFolder } from "./work-folder.ts";
+
+/** If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result. This bound B1 gives one quickly. */
+const MIN_B1 = 100;
+
+export interface JobDependencies {
+	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "begun">;
+	readonly folder: WorkFolder;
+	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
+	/** Chooses the proof that the PRP test of this exponent makes, if any. */
+	readonly proofFor: (exponent: number) => Promise<ProofOptions | undefined>;
+	readonly log: (line: string) => void;
+}
+
+export type EngineRequest<T> = (options: WorkOptions<FactorProgress>) => Promise<T>;
+
+interface Job extends JobDependencies {
+	readonly assignment: Assignment;
+	/** Runs a request to the engine. All requests go through this function, so that the worker can pause and stop them. */
+	readonly compute: <T>(request: EngineRequest<T>) => Promise<T>;
+	/** Called once for each result: after it is recorded, or earlier if the disk is full or recording fails. */
+	readonly onResult: (result: GimpsResult) => void;
+}
+
+/** Finishes the work even if its line is deleted from the file meanwhile. */
+export async function runJob(job: Job): Promise<void> {
+	const { assignment, engine, folder, credit, log } = job;
+	const { exponent } = assignment;
+	if (assignment.type === "test" && folder.unconfirmed.includes(assignment)) return confirmPrime(job, assignment);
+	if (folder.isRecorded(assignment)) {
+		log(`${nameOf(assignment)}: its result is already in results.json.txt, so its line is removed`);
+		return record(job, null);
+	}
+	switch (assignment.type) {
+		case "test":
+			return factorAndTest(job, assignment);
+		case "Cert": {
+			const request = { exponent, squarings: assignment.squarings, file: findStartValue(folder.path, assignment).file };
+			return record(job, gimpsCertificate(await job.compute((options) => engine.certify(request, options)), credit));
+		}
+		case "TF": {
+			const { from, to } = assignment;
+			const result = await factor(job, { method: "TF", from, ...(to === undefined ? {} : { bits: to }) });
+			if (result.method !== "TF" || result.bits > from) return record(job, gimpsFactorResult(result, credit));
+			// Like GIMPS's program Prime95, this writes no result for work that was not needed.
+			log(`M${exponent}: trial factoring above 2^${from} would cost more than it saves, so its line is removed without a result`);
+			return record(job, null);
+		}
+		case "P-1": {
+			const { bound } = assignment;
+			let result = await factor(job, "b1" in bound ? withBounds(bound) : withBestBounds(bound.tfBits, bound.testsSaved));
+			if (wasSkipped(result)) result = await factor(job, { method: "P-1", b1: MIN_B1 });
+			return record(job, gimpsFactorResult(result, credit));
+		}
+	}
+}
+
+export function nameOf({ keyword, exponent }: Assignment): string {
+	return `${keyword} of M${exponent}`;
+}
+
+async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void> {
+	const { exponent, kind } = assignment;
+	const hasSaveFile = (): boolean => job.engine.begun(exponent).includes(kind);
+	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind);
+	// If the test has begun, the search for factors is already done.
+	if (!hasSaveFile() && (await findFactor(job, assignment))) return;
+	const result = await test(job, assignment, { confirm: false });
+	const isUnconfirmed = "isUnconfirmed" in result;
+	if (isUnconfirmed) job.log(`M${exponent} is prime according to its first run: the result is written, and a second run confirms it`);
+	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
+}
+
+/** Continues trial factoring above 2^tfBits, and then runs P-1 unless testsSaved is 0. Returns whether a factor was found, which completes the line. */
+async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignment): Promise<boolean> {
+	/** Without a factor, the line is updated with what was done, so that a later process does not repeat it. */
+	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>
+		record(job, gimpsFactorResult(result, job.credit), { factoringDone: result.factor === null ? done : undefined });
+	if (tfBits !== undefined) {
+		const trial = await factor(job, { method: "TF", from: tfBits });
+		const hasAdvanced = trial.method === "TF" && trial.bits > tfBits;
+		if (hasAdvanced) tfBits = trial.bits;
+		if (hasAdvanced || trial.factor !== null) await recordSearch(trial, { tfBits, testsSaved });
+		if (trial.factor !== null) return true;
+	}
+	if (testsSaved === 0) return false;
+	const result = await factor(job, bounds === undefined ? withBestBounds(tfBits ?? 0, testsSaved) : withBounds(bounds));
+	if (wasSkipped(result)) return false;
+	await recordSearch(result, { tfBits, testsSaved: 0 });
+	return result.factor !== null;
+}
+
+async function confirmPrime(job: Job, assignment: TestAssignment): Promise<void> {
+	const result = await test(job, assignment, { confirm: true });
+	const outcome = result.prime ? "prime, confirmed by a second run" : "not prime: its first run was wrong, and the correct result follows";
+	job.log(`M${assignment.exponent} is ${outcome}`);
+	if (!result.prime) await record(job, gimpsResult(result, job.credit));
+	await job.folder.markConfirmed(assignment);
+}
+
+function test(job: Job, { exponent, kind }: TestAssignment, { confirm }: { readonly confirm: boolean }): Promise<TestResult> {
+	return job.compute(async (options) => {
+		const proof = kind === "PRP" && !confirm ? await job.proofFor(exponent) : undefined;
+		return job.engine.test(exponent, { kind, factorFirst: false, confirm, ...options, ...(proof && { proof }) });
+	});
+}
+
+function factor(job: Job, search: FactorSearch): Promise<FactorResult> {
+	return job.compute((options) => job.engine.factor(job.assignment.exponent, search, options));
+}
+
+/** Records a result in the folder. With null, only removes the line. */
+async function record({ assignment, folder, onResult }: Job, result: GimpsResult | null, options: RecordOptions = {}): Promise<void> {
+	const withId: GimpsResult | null = result && { ...result, aid: serverId(assignment) };
+	let isReported = false;
+	const reportOnce = (written = withId): void => {
+		if (!isReported && written !== null) onResult(written);
+		isReported = true;
+	};
+	const recorded = folder.record(assignment, withId, { ...options, onWait: reportOnce });
+	await recorded.then(reportOnce).finally(reportOnce);
+}
+
+/** Lets the engine choose the bounds of P-1. They are higher if a factor would save more tests. */
+function withBestBounds(factoredBits: number, testsSaved: number): FactorSearch {
+	return { method: "P-1", b1: "auto", factoredBits, testsSaved };
+}
+
+function withBounds({ b1, b2 }: Bounds): FactorSearch {
+	return { method: "P-1", b1, b2: b2 === 0 ? "auto" : b2 };
+}
+
+/** The engine skips P-1, and reports a B1 of 0, if no bounds would pay off. */
+function wasSkipped(result: FactorResult): boolean {
+	return result.method === "P-1" && result.b1 === 0;
+}
