@@ -62,38 +62,32 @@ export async function runCluster(
 	command: readonly string[],
 	openClass?: (cluster: Cluster, programs: Programs) => Promise<Classroom>,
 ): Promise<void> {
-	// The callbacks below use constants that are defined after them, which is safe because they are called only once the cluster runs. The exception is
-	// warn(): a program left over from an earlier run may connect before `output` exists.
+	const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<void>();
+	/** Prints on stderr until step 2 has opened the output. */
 	let warn = (text: string): void => void process.stderr.write(`${text}\n`);
-	// Other programs are connected through a relay, which lets the dashboard see their messages.
+
+	// 1. Create the cluster. No node starts before step 3. Other programs are connected through a relay, which lets the dashboard see their messages.
 	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
 	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
 		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
 		const { port: id, peers, isOurs } = member;
 		programs.introduce(id);
-		const program =
-			classroom?.start(id, peers, events) ?? programs.start(isOurs ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
+		const studentProgram = classroom?.start(id, peers, events);
+		const program = studentProgram ?? programs.start(isOurs ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
 		return nodeOfProgram(member, program, programs.relay);
 	};
-	const cluster = new Cluster(config, {
-		httpPorts: await freeHttpPorts(config),
-		start: startNode,
-		added: (node) => http.nodes.add(node),
-		allDone: () => void stop(),
-	});
+	const httpPorts = await freeHttpPorts(config);
+	const cluster = new Cluster(config, { httpPorts, start: startNode, added: (node) => http.nodes.add(node), allDone: requestStop });
 	const classroom = programs === null ? undefined : await openClass?.(cluster, programs);
+
+	// 2. Start the web servers and the output on the terminal.
 	const http = await startDashboard(config, cluster);
 	const visitors = await openVisitors(config, cluster, http.nodes, classroom);
 	if (visitors !== undefined) http.visitors = visitors.list;
-	const output = await openOutput(config, {
-		dashboard: http.url.replace("127.0.0.1", "localhost"),
-		cluster,
-		http,
-		staleAfterSeconds: config["stale-after"] / 1_000,
-		onQuit: () => void stop(),
-	});
+	const output = await openOutput(config, { cluster, http, onQuit: requestStop });
 	warn = (text) => output.say(text, "warn");
 
+	// 3. Prepare the shutdown, and start the nodes.
 	const close = async (lastSentence?: string): Promise<void> => {
 		output.ending();
 		const results = await classroom?.close().then(
@@ -104,12 +98,9 @@ export async function runCluster(
 		output.close(lastSentence);
 		if (results !== undefined) process.stderr.write(`${results}\n`);
 	};
-	const stop = async (): Promise<never> => {
-		await close(`logs in ${join(config["data-dir"], "node-*.log")}`);
-		process.exit(0);
-	};
+	void stopRequested.then(() => close(`logs in ${join(config["data-dir"], "node-*.log")}`)).then(() => process.exit(0));
 	process.on("exit", () => cluster.killAll());
-	onEndSignal(() => void stop());
+	onEndSignal(requestStop);
 	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
 	ignoreOutputErrors();
 	await cluster.run(output).catch(async (error: unknown) => {
@@ -119,17 +110,11 @@ export async function runCluster(
 	classroom?.begin(() => http.history.all.finds);
 }
 
-/** Returns the command that runs gimps-node among other programs. With --search alone it signs nothing, since the cluster rewrites the ids in its messages. */
+/** Returns the command that runs gimps-node among other programs. The cluster rewrites ids in their messages, so --search alone turns off signing. */
 export function builtInNodeCommand(nodeOptions: ReadonlyMap<string, string>): string[] {
-	const options = new Map([
-		["log-level", "error"],
-		...nodeOptions,
-		["port", "{port}"],
-		["peers", "{peers}"],
-		["search", "alone"],
-		["workers", "0"],
-	]);
-	return [process.execPath, process.argv[1]!, "run", ...[...options].map(([name, text]) => `--${name}=${text}`)];
+	const overrides = { port: "{port}", peers: "{peers}", search: "alone", workers: "0" };
+	const options = { "log-level": "error", ...Object.fromEntries(nodeOptions), ...overrides };
+	return [process.execPath, process.argv[1]!, "run", ...Object.entries(options).map(([name, text]) => `--${name}=${text}`)];
 }
 
 async function openPrograms(config: ClusterConfig, warn: (text: string) => void): Promise<Programs> {
@@ -141,15 +126,16 @@ async function openPrograms(config: ClusterConfig, warn: (text: string) => void)
 }
 
 /** Opens the live view if stdout is a terminal that can show it. Otherwise the nodes' logs go to stdout, and messages of the cluster to stderr. */
-async function openOutput(config: ClusterConfig, view: Omit<LiveViewOptions, "paint">): Promise<ClusterOutput> {
+async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cluster" | "http" | "onQuit">): Promise<ClusterOutput> {
+	const dashboard = view.http.url.replace("127.0.0.1", "localhost");
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("./terminal/live-view.ts");
-		return openLiveView({ ...view, paint });
+		return openLiveView({ ...view, dashboard, paint, staleAfterSeconds: config["stale-after"] / 1_000 });
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
-	process.stderr.write(`dashboard: ${view.dashboard}\n`);
+	process.stderr.write(`dashboard: ${dashboard}\n`);
 	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors)}\n`);
 	return {
 		logged: (line) => void process.stdout.write(`${format(line)}\n`),
@@ -171,14 +157,15 @@ async function openVisitors(config: ClusterConfig, cluster: Cluster, nodes: Watc
 	if (port === null) return undefined;
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
+	// In a class, students can also connect from their browsers.
 	const attend = classroom && acceptWebSockets({ lineLimitBytes: MAX_STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.enter(stream) });
-	const running = (): Host[] => {
+	const runningNodes = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
 	};
 	return startVisitors({
 		port,
-		network: () => ({ nodes: running(), from, to, ttl: config["prime-ttl"], double_check: config["double-check"] }),
+		network: () => ({ nodes: runningNodes(), from, to, ttl: config["prime-ttl"], double_check: config["double-check"] }),
 		attend,
 		connect: (id, request, socket, head) => forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
 	}).catch(explainBusyPort("give visitors another one with --visitors"));

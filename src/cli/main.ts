@@ -19,6 +19,7 @@ const USER_ERRORS = ["CommandError", "EngineError", "LedgerError", "MissingPacka
 installProcessHandlers();
 await bypassProxyForLocalhost();
 
+// 1. Find the command, and load its module.
 const args = process.argv.slice(2);
 /** "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`. */
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
@@ -30,6 +31,7 @@ const optionNames = options.map(([name]) => name);
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the value of --json.
 const commandArg = extractCommand();
 
+// 2. Configure the parser.
 const parser = commands
 	.reduce((all, { addTo }) => addTo(all), yargs([...commandArg, ...args.map(normalizeOption), ...foreignArgs]))
 	.scriptName("gimps-node")
@@ -57,6 +59,7 @@ const parser = commands
 		throw error ?? new UsageError(describeUnknownName() ?? message ?? "wrong usage");
 	});
 
+// 3. Parse the arguments, and run the command.
 try {
 	await parseCommand()?.();
 } catch (error) {
@@ -90,14 +93,14 @@ function guessCommand(): string | undefined {
 	return args.some((arg) => ALL_COMMANDS.includes(arg) || /^(-h|--help|--get-yargs-completions)/.test(arg)) ? undefined : "run";
 }
 
-/** Removes the command from `args`, and returns it in an array, which is empty if there is none. It is the first argument that is not part of an option. */
+/** Removes the command, the first argument that is not part of an option, from `args`. Returns [command], or [] if there is none. */
 function extractCommand(): string[] {
 	const takesValue = (arg = ""): boolean => options.some(([name, { isFlag }]) => !isFlag && name === toKebabCase(arg.slice(2)));
 	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
 }
 
-/** Returns the function that runs the command; undefined for --help and the like. The function is thrown out of yargs: see defineCommand(). */
+/** Returns the function that runs the command; undefined for --help and the like. Handlers throw it to skip slow work that yargs does after they return. */
 function parseCommand(): ParsedCommand | undefined {
 	try {
 		parser.parseSync();

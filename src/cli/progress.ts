@@ -57,11 +57,10 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 
 	/** The most important parts come first, because the line may be cut. */
 	function format(progress: FactorProgress, extra: ExtraParts): string {
-		if (progress.kind === "TF")
-			return [
-				`M${progress.exponent}: ${percent(progress.done, 1)} of the candidates below 2^${progress.bits.toFixed(1)}`,
-				...extra(0),
-			].join(", ");
+		if (progress.kind === "TF") {
+			const { exponent, done, bits } = progress;
+			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...extra(0)].join(", ");
+		}
 		const { iteration, iterations, msPerIteration, roundOff, transformLength, errors, isConfirmation } = progress;
 		const label = labelOf(progress);
 		if (estimate.label !== label) estimate = { label, smoother: new RemainingTime() };

@@ -74,7 +74,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 /** Returns why the results of a key are left out, or null if they are printed. */
 type ExclusionReason = (key: string) => string | null;
 
-/** Leaves out the results of keys that are not trusted yet, that were caught with a wrong result, or that signed two conflicting logs ("forked"). */
+/** Leaves out the results of keys that are not trusted yet, that published a false result, or that signed two versions of one batch ("forked"). */
 function excludeUntrusted(reader: LedgerReader, folder: string): ExclusionReason {
 	const { standing, forks } = reader.values();
 	const trusted = new Set(standing.known).add(readPublicKey(folder));

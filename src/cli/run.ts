@@ -35,6 +35,7 @@ async function runNode(config: NodeConfig): Promise<void> {
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
 	const { end: closeLog, ...log } = openLog({ node: config.id ?? config.port, level: config["log-level"], show });
 
+	/** The current node. supervise() replaces it at a restart. */
 	let starting = startDaemon(config, { ...log, respond });
 	let isStopping = false;
 	/** Signals and messages that arrive while the node is starting wait for it. If the start fails, they are dropped. */
@@ -45,7 +46,7 @@ async function runNode(config: NodeConfig): Promise<void> {
 		await closeLog();
 		process.exit(0);
 	};
-	/** Handles --exit-when-done. If the node can no longer sign with its key, restarts it, which gives it a new key. */
+	/** Handles --exit-when-done. Also restarts the node if its key is "spent", that is, no longer usable for signing. It then gets a new key. */
 	const supervise = async (daemon: Daemon): Promise<void> => {
 		if (config["exit-when-done"]) void daemon.done().then(() => stop(daemon));
 		await daemon.keySpent();
@@ -59,7 +60,7 @@ async function runNode(config: NodeConfig): Promise<void> {
 	const first = await starting.catch((error: NodeJS.ErrnoException) => {
 		throw new CommandError(explainStartError(error, config));
 	});
-	// Only a cluster sends messages to this process; other parents just keep the channel open.
+	// A cluster sends simulated network conditions, and the results of prime checks that it runs once for all its nodes.
 	const onMessage = (message: ConditionerMessage | CheckAnswer): void =>
 		whenStarted((daemon) => daemon.handleClusterMessage(message, sendToCluster));
 	if (process.connected) process.on("message", onMessage);

@@ -16,7 +16,7 @@ import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 const ANSWER_TIMEOUT_MS = 8_000;
 const WATCH_INTERVAL_MS = 2_000;
 
-/** "frontier" is the lowest exponent without a result, and "twice" the share of the node's tests that were double checks. */
+/** "largest" is the largest known prime, "frontier" the lowest unresolved exponent, and "twice" the share of the node's tests that were double checks. */
 const COLUMNS = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
 /** If the table is wider than the terminal, these columns are left out one by one, in this order. */
 const OPTIONAL_COLUMNS = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];
@@ -53,7 +53,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		if (dir !== undefined) checkFolder(dir);
 		const render = async (maxWidth: number): Promise<string> => {
 			if (dir === undefined) return nodesReport(root, argv.json, maxWidth);
-			const nodes = isFolderGuessed ? await nodesReport(root, argv.json, maxWidth).catch(fallBackTo("")) : "";
+			const nodes = isFolderGuessed ? await nodesReport(root, argv.json, maxWidth).catch(ifNoAnswer(() => "")) : "";
 			return workReport(dir, argv.json) + nodes;
 		};
 		if (argv.watch) await watch(render);
@@ -61,10 +61,10 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 	},
 });
 
-/** Returns a handler for catch(): if no node answers, the report is this text, or by default the error's message. Any other error is a bug. */
-function fallBackTo(text?: string): (error: unknown) => string {
+/** Returns a handler for catch() that substitutes another report if no node answers. Any other error is a bug, and is rethrown. */
+function ifNoAnswer(report: (message: string) => string): (error: unknown) => string {
 	return (error) => {
-		if (error instanceof CommandError) return text ?? `${error.message}\n`;
+		if (error instanceof CommandError) return report(error.message);
 		throw error;
 	};
 }
@@ -85,7 +85,7 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
 	onEndSignal(() => process.exit(0));
 	for (;;) {
-		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(fallBackTo());
+		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(ifNoAnswer((message) => `${message}\n`));
 		if (screen === undefined) process.stdout.write(text);
 		else draw();
 		await sleep(WATCH_INTERVAL_MS);
@@ -161,7 +161,7 @@ function testCells({ reported, search: { testing, workers }, awake }: ShownState
 }
 
 function keysOf({ keys, standing }: ShownSearch): string {
-	// Nodes sign their results, and a key is trusted once enough of its results are confirmed. "(2 of 3)" shows how far the best untrusted key has got.
+	// A key is trusted ("known") once enough of the results that it signed are confirmed. "(2 of 3)" is the progress of the best untrusted key ("stranger").
 	const bestConfirmed = Math.max(0, ...standing.map(({ confirmed = 0 }) => confirmed));
 	const needed = standing.find(({ state }) => state === "stranger")?.confirmed_needed;
 	const parts = [
@@ -173,7 +173,7 @@ function keysOf({ keys, standing }: ShownSearch): string {
 	return parts.filter((part) => part !== "").join(", ") || "none";
 }
 
-/** If the table has a single node, returns how each of its peers is reached. */
+/** If the table has a single node, returns a line for each of its links (`ways`), which says how the peer is reached. */
 function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
 	const shown = [...state.ways].map(([peer, { text, key }]) => `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`);

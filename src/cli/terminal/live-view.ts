@@ -20,7 +20,7 @@ const DRAW_DELAY_MS = 100;
 export interface LiveViewOptions {
 	readonly dashboard: string;
 	readonly cluster: Pick<ClusterConditions, "state" | "onChange">;
-	readonly http: Pick<RunningHttp, "history" | "nodes">;
+	readonly http: Pick<RunningHttp, "history" | "nodes" | "url">;
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	/** Called when the user wants to stop the cluster. */

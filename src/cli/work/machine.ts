@@ -56,10 +56,7 @@ function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean 
 /** The first of these programs that is running. Names are compared without case and without .exe. */
 function firstRunning(programs: readonly string[]): string | undefined {
 	if (programs.length === 0) return undefined;
-	const nameOf = (path: string): string =>
-		basename(path.trim())
-			.toLowerCase()
-			.replace(/\.exe$/, "");
+	const nameOf = (path: string): string => basename(path.trim().toLowerCase(), ".exe");
 	const running = new Set(runningPrograms().map(nameOf));
 	return programs.find((program) => running.has(nameOf(program)));
 }

@@ -6,7 +6,7 @@ import { type MachineProbes, machineProbes } from "./machine.ts";
 
 /** How soon a pause by the user takes effect. */
 const CHECK_INTERVAL_MS = 1_000;
-/** The other reasons are more expensive to check. */
+/** The other reasons for a pause are more expensive to check, so only every tenth tick checks them. */
 const TICKS_PER_FULL_CHECK = 10;
 
 interface PauseDependencies {
