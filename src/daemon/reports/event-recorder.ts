@@ -144,13 +144,16 @@ function summarize(message: AnyMessage): MessageSummary {
 	return about === undefined ? (message as MessageSummary) : { ...message, data: null, about };
 }
 
-/** Describes a message's data for the page and the log; undefined for the base protocol. docs/EXTENSIONS.md explains these messages. */
+/**
+ * Summarizes a message of the shared search (docs/EXTENSIONS.md); undefined for the base protocol. Programs may match these texts, so they keep two older
+ * words: a "cell" is a block of exponents, and a "page" a signed batch of results.
+ */
 function aboutOf(message: AnyMessage): string | undefined {
 	switch (message.msg_type) {
 		case "LEASE":
 			return describeList(
 				message.data,
-				({ key, cells, seconds }) => `${shortKey(key)} holds ${plural(cells.length, "block")} from ${cells[0] ?? "none"} for ${seconds} s`,
+				({ key, cells, seconds }) => `${shortKey(key)} holds ${plural(cells.length, "cell")} from ${cells[0] ?? "none"} for ${seconds} s`,
 			);
 		case "HAVE": {
 			const { heads, forks } = message.data;
@@ -158,12 +161,9 @@ function aboutOf(message: AnyMessage): string | undefined {
 			return `${plural(heads.length, "journal")}${firstHead}${heads.length > 1 ? " ..." : ""}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
 		}
 		case "WANT":
-			return describeList(
-				message.data,
-				([key, from, batches]) => `${plural(batches, "batch", "batches")} of ${shortKey(key)} from ${from}`,
-			);
+			return describeList(message.data, ([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`);
 		case "RESULT":
-			return describeList(message.data, ({ key, seq, records }) => `${shortKey(key)} batch ${seq}, ${plural(records.length, "record")}`);
+			return describeList(message.data, ({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`);
 		case "KEY":
 			return `key ${shortKey(message.data.key)}`;
 		case "PROOF":
@@ -185,6 +185,6 @@ function describeList<Item>(items: readonly Item[], describe: (item: Item) => st
 	return items.length > 1 ? `${describe(items[0])}, and ${items.length - 1} more` : describe(items[0]);
 }
 
-function plural(number: number, singular: string, pluralForm = `${singular}s`): string {
-	return `${number} ${number === 1 ? singular : pluralForm}`;
+function plural(number: number, noun: string): string {
+	return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }
