@@ -24,7 +24,8 @@ describe("a damaged database", () => {
 	let folder = "";
 	let path = "";
 	const reports: string[] = [];
-	const open = (): Promise<Ledger> => openLedger({ folder, onReport: (line) => reports.push(line) });
+	// The same code runs with and without a thread, and starting one takes most of the time of these tests.
+	const open = (): Promise<Ledger> => openLedger({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
 	const aside = async (): Promise<string[]> => (await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
 
 	beforeEach(async () => {

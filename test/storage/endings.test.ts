@@ -13,7 +13,7 @@ import { isLong } from "../long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
 
-const KILLS = isLong ? 20 : 4;
+const KILLS = isLong ? 20 : 2;
 const LONGEST_LIFE_MS = 300;
 
 describe("a database whose process ends", () => {
@@ -30,7 +30,7 @@ describe("a database whose process ends", () => {
 
 	/** Checks that every acknowledged batch exists, and that no journal has a gap. */
 	async function expectKept(acknowledged: readonly string[]): Promise<number> {
-		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
+		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong });
 		const hashes = new Map<string, string[]>();
 		for (const { key, seq } of ledger.restored.journals) {
 			const batches = await batchesOf(ledger, key, 1, seq + 1);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { lockFolder } from "../../src/storage/data-folder.ts";
 import { openLedger } from "../../src/storage/open-ledger.ts";
+import { isLong } from "../long.ts";
 import { Child } from "./child.ts";
 
 describe("the lock of a data folder", () => {
@@ -38,7 +39,7 @@ describe("the lock of a data folder", () => {
 	});
 
 	it("ends when its process is killed, without any repair", async () => {
-		for (let round = 0; round < 3; round++) {
+		for (let round = 0; round < (isLong ? 3 : 1); round++) {
 			const child = start();
 			await child.line("locked");
 			const refused = openLedger({ folder, onReport: (line) => expect.unreachable(line) });
@@ -49,7 +50,7 @@ describe("the lock of a data folder", () => {
 	});
 
 	it("is acquired by only one of many processes that try at the same time", async () => {
-		const all = Array.from({ length: 6 }, start);
+		const all = Array.from({ length: isLong ? 6 : 3 }, start);
 		await Promise.all(all.map((child) => Promise.race([child.line("locked"), child.line("refused")])));
 		expect(all.filter((child) => child.lines.includes("locked"))).toHaveLength(1);
 	});

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { restoreCore } from "../../src/daemon/restore.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
+import { isLong } from "../long.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
 let folder = "";
@@ -19,7 +20,7 @@ afterEach(() => rm(folder, { recursive: true }));
 
 /** Starts the node. Returns whether it has to ask its peers. during: what happens while it runs. */
 async function needsRecovery(during: (ledger: Ledger) => Promise<void> = async () => {}): Promise<boolean> {
-	const ledger = await openLedger({ folder, onReport: () => {} });
+	const ledger = await openLedger({ folder, onReport: () => {}, hasThread: isLong });
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
 	await during(ledger);
 	await ledger.close();

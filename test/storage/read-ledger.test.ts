@@ -6,6 +6,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
 import { LedgerReader } from "../../src/storage/reader.ts";
+import { isLong } from "../long.ts";
 import { JournalMaker, residue } from "./journal-maker.ts";
 
 describe("a reader of a node database", () => {
@@ -19,7 +20,8 @@ describe("a reader of a node database", () => {
 		await ledger?.close();
 		await rm(folder, { recursive: true });
 	});
-	const open = async (): Promise<Ledger> => (ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) }));
+	const open = async (): Promise<Ledger> =>
+		(ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
 
 	it("streams all batches while a daemon writes, including new ones", async () => {
 		const writer = await open();
