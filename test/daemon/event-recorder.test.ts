@@ -36,6 +36,22 @@ test("log lines that others can cause are limited per minute, and the number of 
 	expect(flood("message-received")).toBe(100_000);
 });
 
+test("the summaries of messages keep their released wording", () => {
+	const { recorder, lines } = startRecorder(() => 0);
+	const key = "k".repeat(43);
+	const messages = [
+		{ msg_type: "LEASE", data: [{ key, cells: [100, 200], seconds: 30 }] },
+		{ msg_type: "WANT", data: [[key, 5, 2]] },
+		{ msg_type: "RESULT", data: [{ key, seq: 5, records: [[11, "F", "23"]] }] },
+	];
+	for (const message of messages) recorder.performed({ type: "message-received", message: message as never, duplicate: false }, 0);
+	expect(lines.map(({ facts }) => facts)).toMatchObject([
+		{ about: "kkkkkkkk holds 2 cells from 100 for 30 s" },
+		{ about: "2 pages of kkkkkkkk from 5" },
+		{ about: "kkkkkkkk page 5, 1 record" },
+	]);
+});
+
 test("nodes that search together log what happens, without fields that every line has anyway", () => {
 	const network = new SharedNetwork({ seed: 1, nodes: 3, from: 20_000, to: 21_800, secondsPerTest: 0.5 });
 	const logs = network.daemons.map((daemon) => {
