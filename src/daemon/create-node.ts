@@ -37,7 +37,7 @@ import { SharedChecks } from "./shared-checks.ts";
 import { SystemClock } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
-/** A worker tests eight small exponents at a time. With this many requested, the next eight and a few more are already waiting. */
+/** Keeps a worker busy: it tests eight small exponents at a time, and the next eight and a few more are already waiting. */
 const QUEUED_TESTS_PER_WORKER = 20;
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
@@ -45,10 +45,10 @@ export interface Resources {
 	readonly log: Logger;
 	readonly database: Ledger;
 	readonly identity: Identity;
-	/** Two pools of compute processes, so that the search and the checks of peers' claims and proofs do not wait for each other. */
+	/** Two pools of compute processes, so that our own search and the verification of peers' results do not wait for each other. */
 	readonly searchEngine: Engine;
 	readonly checkEngine: Engine;
-	/** The DHT library; null without --join. */
+	/** The library for the distributed hash table (DHT) in which nodes find each other over the internet; null without --join. */
 	readonly dht: DhtPackage | null;
 	/** The user's own function for answering messages (--respond). */
 	readonly respond: Respond | undefined;
@@ -64,13 +64,14 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const logFailure = (name: LogName, facts: object): void => {
 		if (!isStopping()) recorder.write(name, facts);
 	};
-	// The components refer to each other through callbacks like this one. None is called before createNode() has returned.
+	// Callbacks like this one may name components that are created further down, since those are not needed before createNode() has returned.
 	const feed = (input: Input): void => driver.feed(input);
 
+	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions, which a simulation can replace.
 	const core = createCore(coreOptions(config, id, identity), {
 		random: Math.random,
 		challenge: () => randomBytes(32).toString("base64url"),
-		// Synchronous, because a signature takes only about 50 microseconds.
+		// A signature takes only about 50 microseconds.
 		sign: (text) => identity.sign(text),
 		hash: hashText,
 		refutes,
@@ -82,7 +83,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
 	});
 
-	// Network
+	// Network: the transport owns the connections. Each event on a connection ("link") becomes an input of the core.
 	const limits = {
 		linkLimit: config["max-links"],
 		lineLimitBytes: config["max-line-kib"] * 1_024,
@@ -110,7 +111,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			refused: (host, reason) => recorder.onConnectionRefused(host, reason),
 		},
 	);
-	// Outgoing messages pass through the conditioner, with which a cluster can delay or drop them.
+	// Messages pass through the conditioner, with which the user of a local cluster can delay them or cut a link. Otherwise it does nothing.
 	const conditioner = new LinkConditioner({
 		send: (to, message) => {
 			const links = to.map(({ link }) => link);
@@ -122,7 +123,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		wake: () => feed({ type: "timer" }),
 	});
 
-	// Computation
+	// Computation: `lists` are imported results of the GIMPS project, `proofs` the files that prove long tests, and `tests` runs the primality tests.
 	const lists = new KnownLists({
 		config,
 		key: identity.publicKey,
@@ -138,6 +139,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed,
 		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
+	// In a cluster, one process verifies announced primes for all nodes.
 	const sharedChecks = new SharedChecks(checkEngine);
 	const tests = new EngineAdapter({
 		config,
@@ -146,6 +148,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		proofs,
 		feed,
 		triedElsewhere: (exponent) => lists.triedElsewhere(exponent),
+		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
 		onResidue: (exponent, outcome) => {
 			const agrees = lists.agreesWith(exponent, outcome);
 			if (agrees !== null) recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
@@ -209,11 +212,11 @@ function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Identit
 	return {
 		id,
 		peers: config.peers,
-		// Nodes on one machine take each other's id for the port. If that is wrong for this node, it has to tell them its address.
+		// On one machine, peers assume that a node's id is its port. A node for which that is false has to advertise its address.
 		advertise: config.advertise ?? (id !== port && isLoopback(host) ? formatAddress({ host, port }) : null),
 		timing: {
 			...TIMING,
-			// A node pauses between finds so that users can follow. A run that exits at the end of its search range needs no pauses.
+			// A node pauses after each prime so that users can follow. A run that exits at the end of its search range needs no pauses.
 			generateEveryMs: config["generate-every"] ?? (config["exit-when-done"] ? 0 : TIMING.generateEveryMs),
 			pingEveryMs: config["ping-every"],
 			evictEveryMs: config["evict-every"],
@@ -229,11 +232,12 @@ function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Identit
 	};
 }
 
-/** The options for finding peers over the internet, through a DHT. Undefined without --join. */
+/** The options for finding peers over the internet, in the DHT ("table"). Undefined without --join. */
 function swarmOptions(config: NodeConfig, resources: Resources, recorder: EventRecorder, feed: Driver["feed"]): SwarmOptions | undefined {
 	const { join: name, quiet } = config;
 	if (name === null || resources.dht === null) return undefined;
 	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
+	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered connections.
 	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
 	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
 	return {

@@ -24,16 +24,14 @@ import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
 
-/** A power cut costs at most this much work. It is shorter than a lease, the reservation of exponents, so a node that returns still holds its own. */
+/** A power cut costs at most this much work. It is less than a reservation of exponents (a lease) lasts, so a restarted node still holds its lease. */
 const SAVE_INTERVAL_SECONDS = 25;
 const MAINTENANCE_INTERVAL_MS = 60_000;
 /** The search must stay finished for this long before we report it, because a last result of another node may still be on its way. */
 const DONE_DELAY_MS = 250;
 const POLL_INTERVAL_MS = 100;
 
-interface Dependencies extends Omit<DaemonLog, "end"> {
-	readonly respond?: Respond | undefined;
-}
+type Dependencies = Omit<DaemonLog, "end"> & { readonly respond?: Respond | undefined };
 
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 

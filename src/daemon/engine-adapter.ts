@@ -1,6 +1,7 @@
 // Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results back to the core. There are two kinds:
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled test is never answered.
 // - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It must not wait behind long tests of the search.
+// A test first looks for a factor. If it finds none, it squares a number about `exponent` times; the final value (the residue) shows whether it is a prime.
 import type { NodeConfig } from "../config/options.ts";
 import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgress, TestResult, TriedElsewhere } from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
@@ -12,16 +13,16 @@ import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
 
-/** A claim is queued behind the tests of the search if these take less than this in total. That saves starting a process for it. */
+/** If the search engine will be free within this time, it also tests claims. That saves starting a process of the check engine. */
 const MAX_CLAIM_WAIT_SECONDS = 3;
 /** Claims of smaller exponents are tested in the daemon's own process, which takes 2 ms at most. */
 const MIN_ENGINE_EXPONENT = 1_300;
-/** A claim is tested only if its estimate is short, but the estimate may be wrong, or the machine busy. */
+/** The core requests only checks that should be short (secondsPerCheck), but the estimate may be wrong, or the machine busy. */
 const CLAIM_TIMEOUT_MS = 300_000;
 
 interface RunningTest {
 	readonly exponent: number;
-	/** The engine's latest reports: on the current stage, and on all stages together. */
+	/** The engine's latest reports: on the current stage (such as factoring or squaring), and on all stages together. */
 	stageProgress?: TestProgress;
 	overallProgress?: OverallProgress;
 }
@@ -47,7 +48,7 @@ interface Dependencies {
 export class EngineAdapter {
 	testsDone = 0;
 	readonly #dependencies: Dependencies;
-	/** By exponent. An exponent can be in both collections: the search may reach it while a claim of it is being tested. */
+	/** An exponent can be in both collections, because the search may reach it while a claim of it is being tested. */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
 
@@ -92,7 +93,8 @@ export class EngineAdapter {
 		const { searchEngine, proofs, feed, triedElsewhere, onResidue, onFailure } = this.#dependencies;
 		const { exponent, abort } = test;
 		try {
-			test.result = this.#plan(exponent, kind).then((plan) =>
+			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
+			test.result = this.#chooseKindAndProof(exponent, kind).then((plan) =>
 				searchEngine.test(exponent, { ...plan, triedElsewhere: triedElsewhere(exponent), signal: abort.signal, ...trackProgress(test) }),
 			);
 			const result = await test.result;
@@ -100,39 +102,39 @@ export class EngineAdapter {
 			const proof = "proof" in result && result.proof !== undefined ? await proofs.addOwn(result.proof) : undefined;
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);
-			if (this.#finish(test)) feed({ type: "tested", exponent, outcome });
+			if (this.#removeIfCurrent(test)) feed({ type: "tested", exponent, outcome });
 			// The test was cancelled, so its result will not be published, and no node will ask for its proof.
 			else if (proof !== undefined) proofs.drop(proof.hash);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
-			if (!this.#finish(test)) return;
+			if (!this.#removeIfCurrent(test)) return;
 			onFailure("search-failed", error);
 			feed({ type: "test-failed", exponent });
 		}
 	}
 
 	/** Removes a test that has ended. Returns false if it was cancelled meanwhile. */
-	#finish(test: SearchTest): boolean {
+	#removeIfCurrent(test: SearchTest): boolean {
 		return this.#searchTests.get(test.exponent) === test && this.#searchTests.delete(test.exponent);
 	}
 
 	/**
 	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A probable-prime test (PRP) can produce a proof, which spares
-	 * other nodes the repetition of a long test. In order of precedence: the kind that the core requests, the kind of a save file, --kind, the test's length.
+	 * other nodes the repetition of a long test. In order of precedence: the core's request, an interrupted test that we can resume, --kind, the duration.
 	 */
-	async #plan(exponent: number, requestedKind: TestKind | undefined): Promise<Pick<TestOptions, "kind" | "proof">> {
+	async #chooseKindAndProof(exponent: number, requestedKind: TestKind | undefined): Promise<Pick<TestOptions, "kind" | "proof">> {
 		const { config, searchEngine, proofs } = this.#dependencies;
 		// Proofs are for other nodes, so a node that searches alone makes none.
 		const isProofUseful = config.search === "shared" && searchEngine.estimateSeconds(exponent) > config["prove-above"];
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
-		const savedKinds = searchEngine.begun(exponent);
-		const savedKind = savedKinds.includes(preferredKind) ? preferredKind : savedKinds[0];
-		const kind = requestedKind ?? savedKind ?? preferredKind;
+		const resumableKinds = searchEngine.begun(exponent);
+		const resumableKind = resumableKinds.includes(preferredKind) ? preferredKind : resumableKinds[0];
+		const kind = requestedKind ?? resumableKind ?? preferredKind;
 		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent) : undefined;
 		return { kind, ...(proof && { proof }) };
 	}
 
-	/** `outcome` is the result of a test that the engine ran for this claim, which the search can publish as its own. */
+	/** If the engine ran a new test for the claim, `outcome` is its result, which the node can publish like a result of its search. */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
 		const { searchEngine, checkEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
@@ -143,7 +145,7 @@ export class EngineAdapter {
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
 		const queuedSeconds = [...this.#searchTests.keys()].reduce((sum, queued) => sum + searchEngine.estimateSeconds(queued), 0);
-		// An idle search engine has no advantage, because its processes may have exited.
+		// An idle search engine would not save anything, because its processes may have exited.
 		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);
@@ -171,13 +173,13 @@ function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
 	return { kind: result.kind, res64: result.res64, shift: result.shift, ...(proof && { proof }) };
 }
 
-/** Returns null before the engine's first report. */
+/** Describes a running test for GET /state. Returns null before the engine's first report. */
 function testingState({ exponent, stageProgress, overallProgress }: RunningTest, purpose: "search" | "claim"): TestingState | null {
 	if (stageProgress === undefined && overallProgress === undefined) return null;
-	// Trial factoring has no iterations. We show those of the test that follows it, because clients divide by this number.
+	// The search for small factors has only an overall report. Clients divide by `iterations`, so we give the number of squarings that will follow.
 	const { iteration, iterations, msPerIteration } = stageProgress ?? { iteration: 0, iterations: exponent, msPerIteration: 0 };
 	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
-	// For small exponents the engine reports no overall progress, so the current stage stands for the whole.
+	// A small exponent has only reports on its stage, which then stand for the whole test. "confirmation" is the second run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
 	const overall = overallProgress ?? { stage, done: iteration / iterations, secondsToGo: eta };
 	return {
@@ -193,7 +195,7 @@ function testingState({ exponent, stageProgress, overallProgress }: RunningTest,
 	};
 }
 
-/** The time that the test of a claim would take. Returns 0 if that is too long: the core then relies on the list of known primes instead. */
+/** Estimates the duration of check(). The special value 0 means "too long": the core then relies on the list of known primes instead. */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
 	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
 	return seconds > LONGEST_CHECK_SECONDS ? 0 : seconds;

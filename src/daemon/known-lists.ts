@@ -14,8 +14,8 @@ const POLL_INTERVAL_MS = 10_000;
 const FACTORS_PER_STEP = 2_500;
 /** Twenty milliseconds of work. */
 const COMPOSITES_PER_STEP = 50_000;
-/** The pause after each step of factors. It is repeated until they have been written to the journal. */
-const PAUSE_MS = 5;
+/** After each step we poll at this interval until its factors are in the journal. */
+const JOURNAL_POLL_INTERVAL_MS = 5;
 
 interface KnownListsOptions {
 	readonly config: Pick<NodeConfig, "data-dir" | "from" | "to">;
@@ -126,7 +126,7 @@ export class KnownLists {
 			// Each factor is checked by division, since this node will sign it.
 			const newFactors = factors.filter(({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor));
 			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
-			do await sleep(PAUSE_MS);
+			do await sleep(JOURNAL_POLL_INTERVAL_MS);
 			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);
 		}
 	}

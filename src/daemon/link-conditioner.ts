@@ -79,7 +79,6 @@ export class LinkConditioner<Sent = AnyMessage> {
 		this.#scheduleReport();
 	}
 
-	/** Sends all messages that are held. */
 	releaseAll(): void {
 		this.#releaseWhile(() => true);
 	}

@@ -45,7 +45,7 @@ export class ProofFiles {
 		for (const name of readdirSync(folder)) if (name.endsWith(".part")) rmSync(join(folder, name), { force: true });
 	}
 
-	/** Chooses the file and the power of the proof for a new test. A higher power needs more disk space; undefined if there is too little for any. */
+	/** Plans the proof of a new test. One of power n is verified 2^n times faster than the test, but a higher n needs more disk. Undefined if none fits. */
 	async plan(exponent: number): Promise<ProofOptions | undefined> {
 		const power = powerWithin(exponent, usualPower(exponent), await this.#usableBytes(0));
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };

@@ -2,7 +2,7 @@
 // This file loads that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
 // the problem is logged once, with file and line, and the message stays unanswered.
 import { readFileSync, statSync, unwatchFile, watchFile } from "node:fs";
-import { basename, extname, resolve } from "node:path";
+import { basename, dirname, extname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { types } from "node:util";
 import { createContext, runInContext } from "node:vm";
@@ -11,8 +11,9 @@ import { actionsOf, explained, shown } from "../protocol/valid-actions.ts";
 import { Python } from "../python/python-respond.ts";
 import type { EventRecorder } from "./reports/event-recorder.ts";
 
-/** at: FILE:LINE, as far as it is known. */
+/** `at` is FILE:LINE, or only FILE if the line is unknown. */
 type RespondProblem = Readonly<Record<"reason" | "at", string>>;
+type ProblemListener = (problem: RespondProblem) => void;
 
 /** The file has no usable function. The message is one line for the user. */
 export class RespondFileError extends Error {
@@ -56,11 +57,10 @@ export async function readRespond(file: string): Promise<Respond> {
 }
 
 async function loadPython(): Promise<Python> {
+	// With the name in a variable, the program can be compiled without this optional package.
 	const name: string = "@micropython/micropython-webassembly-pyscript/micropython.mjs";
 	const { loadMicroPython } = await import(name).catch(() => {
-		throw new Error(
-			"Python needs the optional package @micropython/micropython-webassembly-pyscript: install it with npm install --include=optional",
-		);
+		throw new Error(`Python needs the optional package ${dirname(name)}: install it with npm install --include=optional`);
 	});
 	// Python's print() goes to stderr, because stdout carries the log.
 	return new Python(await loadMicroPython({ stdout: (line: string) => process.stderr.write(`${line}\n`) }));
@@ -89,12 +89,7 @@ export function withReloading(respond: Respond, file: string, recorder: EventRec
 }
 
 /** Wraps the user's function so that it never throws, always ends, and returns only valid actions. */
-export function guarded(
-	respond: Respond,
-	file: string,
-	onProblem: (problem: RespondProblem) => void,
-	timeout = RESPOND_TIMEOUT_MS,
-): Respond {
+export function guarded(respond: Respond, file: string, onProblem: ProblemListener, timeout = RESPOND_TIMEOUT_MS): Respond {
 	const logged = new Set<string>();
 	// Node can put a timeout on a script but not on a function call, so the function is called from a one-line script.
 	const context = createContext({});

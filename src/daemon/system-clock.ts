@@ -1,4 +1,4 @@
-// The real clock for the driver (node/driver.ts), which simulations replace with virtual time: a monotonic time, and the one timer that wakes the core.
+// The clock of a real node: a monotonic time, and the one timer with which node/driver.ts wakes the core. Simulations use a virtual clock instead.
 import type { Clock } from "../node/driver.ts";
 
 /** setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core early does no harm: it just sets the timer again. */

@@ -93,7 +93,7 @@ const SEARCH_STATE = {
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The lowest intervals without results, between the frontier and the highest resolved exponent. below: exclusive. is_held: a node works there. */
+	/** The first intervals without results between the frontier and the highest resolved exponent: from <= p < below. is_held: a node works there. */
 	gaps: [{ from: 0, below: 0, is_held: false }],
 	/** The resolved exponents of the search range. Those with a small factor need no test, and are not counted. */
 	settled: countsByResult(0),
@@ -222,7 +222,7 @@ interface ErrorEntry {
 	readonly peer?: number;
 }
 
-/** What one node saw of a prime or a test broadcast. finds.ts merges these reports. */
+/** What one node saw of a prime or a test broadcast. merge-finds.ts merges these reports. */
 export interface SeenFind {
 	readonly exponent: number;
 	/** The finder according to this node; null until this node has accepted the prime. */
@@ -242,7 +242,7 @@ export interface SeenFinds {
 	/** Increases with each change, and is never lower after a restart. */
 	readonly revision: number;
 	readonly finds: readonly SeenFind[];
-	/** PRIME messages of 2^2 - 1: test broadcasts, and the greetings on new links from nodes that know no larger prime yet. */
+	/** Test broadcasts, which are PRIME messages about 2^2 - 1. A node that knows no larger prime also sends one on each new link. */
 	readonly rumours?: readonly SeenFind[];
 	/** The time on the node's clock, from which a dashboard can tell whether that clock is wrong. */
 	readonly now?: number;

@@ -1,9 +1,9 @@
-// Reconstructs how the announcement of a prime spread through the network, so that the page can replay it. Has no I/O.
-// Each node sees only the PRIME messages that it sent and received itself: that is a SeenFind. A daemon collects its own in a `Finds`, for GET /finds.
-// A dashboard collects those of all nodes in another, and merges them into one Find. For example, "1 sent it to 2 at 10.0 s" from node 1 and "2 received
-// it from 1 at 10.1 s" from node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
+// Collects reports of how each prime spread through the network, so that the page can replay it. Has no I/O.
+// A node's report (SeenFind) lists the PRIME messages that it sent and received, and when it accepted the prime. A daemon collects only its own reports,
+// for GET /finds. A dashboard collects those of all its nodes, and merges the reports about one prime into a Find (merge-finds.ts).
 // Test broadcasts ("rumours"), which users start to watch a message spread, are recorded in the same way.
 import type { MessageEntry, SeenFind } from "./contract.ts";
+import { announcementKey, mergePrime, mergeRumour } from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "./schema.ts";
 
 /** How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field names are fixed. Times are Unix seconds. */
@@ -38,12 +38,10 @@ export interface Hop {
 /** A test broadcast is a PRIME message with this exponent. It has no other effect, since every node knows 2^2 - 1 from the start. */
 export const RUMOUR = 2;
 
-/** Applies separately to accepted primes, unconfirmed claims and test broadcasts, so that a flood of one kind cannot displace another kind. */
+/** Applies separately to each result of kindOf(), so that a flood of one kind cannot displace another kind. */
 const MAX_RECORDS_PER_KIND = 50;
 /** For each prime and node; later messages are ignored. In a full mesh of n nodes, each node sees about 2n. */
 const MAX_MESSAGES = 256;
-/** A node that forwards a broadcast does so within this time. */
-const MAX_FORWARD_DELAY_SECONDS = 2;
 
 /** Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID. */
 export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "finder" | "msg_id">): string {
@@ -51,7 +49,7 @@ export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "f
 }
 
 /** All reports about one prime or test broadcast. */
-interface FindRecord {
+export interface FindRecord {
 	readonly exponent: number;
 	/** By the id of the reporting node. */
 	readonly reports: Map<number, SeenFind>;
@@ -62,7 +60,7 @@ interface FindRecord {
 export class Finds {
 	/** By findKey(), oldest first. */
 	readonly #records = new Map<string, FindRecord>();
-	/** Increases with each change. */
+	/** Increases with each change, so that a client can ask for only the changes since its last request. */
 	revision: number;
 
 	constructor(firstRevision = 0) {
@@ -80,7 +78,7 @@ export class Finds {
 		const after: SeenFind = {
 			exponent,
 			finder: finder ?? before.finder,
-			// The first time counts, because a node that was reset accepts the prime again.
+			// A node that was reset accepts the prime a second time. We keep the earlier time.
 			agreed: before.agreed ?? agreed,
 			tested: tested || before.tested,
 			messages: [...before.messages, ...messages.filter((message) => !knownMessages.has(entryKey(message)))].slice(0, MAX_MESSAGES),
@@ -103,7 +101,7 @@ export class Finds {
 		});
 	}
 
-	/** The inverse of get(): splits a stored Find into the nodes' reports, and adds them. */
+	/** The inverse of get(), for a Find from a file: recreates the log entries at both ends of each hop, and each node's acceptance. */
 	restore({ exponent, finder, msg_id, hops, agreed, tested }: Find): void {
 		for (const { from, to, ttl, sent, received, news } of hops) {
 			const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent, msg_forwarder: from, ttl };
@@ -120,7 +118,7 @@ export class Finds {
 	get(key: string | number): Find | null {
 		const record = this.#records.get(String(key));
 		if (record === undefined) return null;
-		return record.exponent === RUMOUR ? mergeRumour(String(key), record) : mergePrime(record);
+		return record.exponent === RUMOUR ? mergeRumour(record, String(key)) : mergePrime(record);
 	}
 
 	/** Returns all accepted primes and test broadcasts, oldest first. */
@@ -135,92 +133,16 @@ export class Finds {
 	}
 }
 
+/** A claim is a prime that was announced, but that no node has accepted yet. */
 function kindOf({ exponent, reports }: FindRecord): "rumour" | "prime" | "claim" {
 	if (exponent === RUMOUR) return "rumour";
 	return [...reports.values()].some(({ agreed }) => agreed !== null) ? "prime" : "claim";
 }
 
-/** The same for all copies of one announcement. */
-function announcementKey({ msg_originator, msg_id }: MessageEntry): string {
-	return `${msg_originator}:${msg_id}`;
-}
-
-/** Recognizes a log entry that a node reports a second time. */
+/** Identifies a log entry, so that one that a node reports twice is stored once. */
 function entryKey({ msg_originator, msg_id, msg_forwarder, peer, ttl, received, timestamp }: MessageEntry): string {
 	return `${msg_originator}:${msg_id} ${msg_forwarder} ${peer} ${ttl} ${received} ${timestamp}`;
 }
-
-/** Returns null while no node has accepted the prime and named its finder. */
-function mergePrime(record: FindRecord): Find | null {
-	const accepted = [...record.reports].flatMap(([node, report]) => (report.agreed === null ? [] : { node, ...report, at: report.agreed }));
-	// Two nodes may have found the prime at the same time. We credit the one that most nodes name; in a tie the lower id, as the protocol does.
-	const votes = [...Map.groupBy(accepted, ({ finder }) => finder)].flatMap(([id, { length }]) =>
-		id === null ? [] : { id, count: length },
-	);
-	const finder = votes.toSorted((a, b) => b.count - a.count || a.id - b.id)[0]?.id;
-	if (finder === undefined) return null;
-	// A finder that was restarted may have announced the prime again. We show its first announcement.
-	const messages = [...record.reports.values()].flatMap((report) => report.messages);
-	const first = messages.filter((message) => message.msg_originator === finder).toSorted((a, b) => a.timestamp - b.timestamp)[0];
-	const hops = first === undefined ? [] : hopsOf(record, announcementKey(first));
-	return {
-		exponent: record.exponent,
-		finder,
-		msg_id: first?.msg_id ?? 0,
-		found: accepted.find(({ node }) => node === finder)?.at ?? Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at)),
-		hops,
-		agreed: Object.fromEntries(accepted.map(({ node, at }) => [node, at])),
-		tested: accepted.flatMap(({ node, tested }) => (tested || node === finder ? node : [])).toSorted((a, b) => a - b),
-	};
-}
-
-/** Returns null if the message was not a test broadcast but only a greeting (see hopsOf) from a node that knows no larger prime yet. */
-function mergeRumour(key: string, record: FindRecord): Find | null {
-	const [finder = 0, msg_id = 0] = key.split(":").map(Number);
-	const hops = hopsOf(record, key);
-	const startedAt = record.reports.get(finder)?.agreed ?? null;
-	if (hops.length === 0 || (startedAt === null && hops.every(({ ttl }) => ttl === 0))) return null;
-	return { exponent: RUMOUR, finder, msg_id, found: startedAt ?? Math.min(...hops.map(sentAt)), hops, agreed: {}, tested: [] };
-}
-
-/**
- * Returns the hops of one announcement, in the order in which they arrived.
- * On each new link a node also sends its largest prime as a greeting, with ttl 0, perhaps hours after the broadcast. Greetings are left out: a copy with
- * ttl 0 belongs to the broadcast only if its sender had just started the broadcast, or had just received a copy with ttl 1.
- */
-function hopsOf(record: FindRecord, announcement: string): Hop[] {
-	const hops = pairSendsWithReceipts(record, announcement);
-	const startedAt = Math.min(...hops.map(sentAt));
-	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
-	const isPartOfBroadcast = (hop: Hop): boolean => {
-		if (hop.ttl > 0) return true;
-		const previous = firstHopTo.get(hop.from);
-		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
-		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;
-	};
-	return hops.filter(isPartOfBroadcast).toSorted((a, b) => arrivedAt(a) - arrivedAt(b));
-}
-
-/** Joins the sender's and the receiver's log entry of each copy. A broadcast crosses a link only once in each direction, so repetitions are ignored. */
-function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): Hop[] {
-	const hops = new Map<string, Hop>();
-	for (const [node, { messages }] of reports)
-		for (const message of messages) {
-			if (announcementKey(message) !== announcement) continue;
-			const { ttl, timestamp } = message;
-			const isReceipt = message.received === true;
-			const ends = isReceipt ? { from: message.msg_forwarder, to: node } : { from: node, to: message.peer };
-			const key = `${ends.from}>${ends.to} ${ttl}`;
-			const hop = hops.get(key) ?? { ...ends, ttl, sent: null, received: null, news: false };
-			if (isReceipt && hop.received === null) hops.set(key, { ...hop, received: timestamp, news: message.duplicate !== true });
-			if (!isReceipt && hop.sent === null) hops.set(key, { ...hop, sent: timestamp });
-		}
-	return [...hops.values()];
-}
-
-// If only one end of a link has reported a hop, its time is used for both ends.
-const sentAt = (hop: Hop): number => hop.sent ?? hop.received ?? 0;
-const arrivedAt = (hop: Hop): number => hop.received ?? hop.sent ?? 0;
 
 /** Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields. Returns null if it is invalid. */
 export function readFind(raw: unknown): Find | null {

@@ -1,5 +1,5 @@
 // What a dashboard remembers, so that a page that is opened late shows the same as one that was open from the start: how each prime spread, and the speed
-// of each node over time. It polls GET /finds of every node and merges the answers (finds.ts); serve.ts sends each change to the browsers.
+// of each node over time. It polls GET /finds of every node and collects the answers (finds.ts); serve.ts sends each change to the browsers.
 // The primes are also written to a file, if one is given, so that they survive a restart of the dashboard.
 import { setTimeout as delay } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -105,7 +105,7 @@ export class History {
 
 		const changedKeys = new Set<string>();
 		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
-			// If the offset would move a time into the future, that time was recorded before the node's clock was set back, and is right as it is.
+			// A time that the offset would move into the future was recorded before the node's clock fell behind, so it needs no correction.
 			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
 			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
 			const key = seen && this.#finds.add(node.id, seen);
@@ -162,7 +162,7 @@ export class History {
 	}
 }
 
-/** The node read `nodeTime` from its clock at some moment between our request and its answer. So its clock is wrong only if that lies outside this span. */
+/** The node read `nodeTime` between our request and its answer. If it lies outside that interval, the distance to it is the error of the node's clock. */
 function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
 	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
 	// A small change is ignored: with a slightly different timestamp, a message that we already have would look like a new one.

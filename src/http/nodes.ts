@@ -35,7 +35,7 @@ export interface WatchedNode {
  * An event of one node in the merged stream. The events and their values:
  * - added {}: the node was added to the list
  * - reach {reachable, reason}: the node has begun or ceased to answer
- * - state {state, behind}: its new state, and its clock offset
+ * - state {state, behind}: its new state, and the seconds by which its clock is behind ours
  * - message {boot, sequence, entries}: new entries of its message log, and the two parts of NodeView.lastEntryId()
  */
 export interface MergedEvent {
@@ -45,7 +45,7 @@ export interface MergedEvent {
 }
 
 const ID_REQUEST_TIMEOUT_MS = 2_000;
-/** The delay doubles from the first to the second. It starts low because a cluster's dashboard starts before its nodes, and should show them soon. */
+/** The delay doubles after each failure. It starts low because a cluster's dashboard starts before its nodes, and should show them soon. */
 const MIN_RECONNECT_DELAY_MS = 100;
 const MAX_RECONNECT_DELAY_MS = 1_000;
 /** A node sends a heartbeat every 5 s, so a longer silence means that it hangs. */

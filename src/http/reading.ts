@@ -19,7 +19,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 		const time = timeOf(rawTime, clockOffset);
 		if (Number.isInteger(Number(peer)) && time !== null) peers.set(Number(peer), time);
 	}
-	/** The link to each peer. */
+	/** How each peer is connected, by its id. */
 	const ways = new Map(links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, describeLink(link)] as const));
 	return {
 		...state,
@@ -55,7 +55,7 @@ function describeLink({ direction, way, round_trip: ms, key, name, since }: Link
 		isDialled: direction === "dialled",
 		/** Whether the link was made through the DHT, over the internet. */
 		isFar: way !== "tcp",
-		/** For example "punched, 38 ms". */
+		/** The transport and the round-trip time, for example "relayed, 38 ms". */
 		text: ms === null ? way : `${way}, ${Math.ceil(ms)} ms`,
 		/** The peer's key. Empty if it has not proved one. */
 		key: key ?? "",
@@ -92,7 +92,7 @@ function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchSta
 /** Shorter tests are not shown: they end before a user has read about them. */
 const LONG_TEST_SECONDS = 15;
 
-/** Returns a running test that is worth showing. Its whole duration is to_go / (1 - done). */
+/** Returns a running test that is long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives its total duration. */
 export function longTest({ search: { testing } }: ShownState): TestingState | undefined {
 	return testing.find(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
 }
@@ -109,7 +109,7 @@ export type Message = ReturnType<typeof readMessage>;
 export type Fault = ReturnType<typeof readFault>;
 export type LogLine = Message | Fault;
 
-/** Parses an entry of a node's message log. node: the id of this node. */
+/** Parses an entry of the message log of the node with the id `node`. */
 export function readLine(raw: unknown, node: number): LogLine {
 	const type = fieldsOf(raw)["msg_type"];
 	return typeof type === "string" ? readMessage(raw, type, node) : readFault(raw);

@@ -67,7 +67,6 @@ export async function sync(file: FileHandle): Promise<void> {
 	if (process.permission === undefined) await file.sync();
 }
 
-/** The file's bytes; undefined if it does not exist. */
 export function readIfPresent(path: string): Promise<Buffer<ArrayBuffer> | undefined> {
 	return ifPresent(readFile(path));
 }

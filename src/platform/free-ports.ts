@@ -1,4 +1,4 @@
-// Finds consecutive free ports on the loopback address, for the nodes of a cluster or of the judge. The range is divided into rows of equal length.
+// Finds consecutive free ports on the loopback address, for starting several nodes. The range of ports is divided into "rows" of equal length.
 // We reserve a row by listening on its last port until close() or the end of the process, so that other processes that do the same get other rows.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";

@@ -20,13 +20,10 @@ export function makeFolder(folder: string): void {
 	}
 }
 
-export interface FolderLock {
-	/** May be called any number of times. */
-	release(): void;
-}
+export type FolderLock = ReturnType<typeof lockFolder>;
 
 /** Creates the folder if it is missing, and locks it until release() is called or the process ends. Throws LedgerError if another process holds the lock. */
-export function lockFolder(folder: string): FolderLock {
+export function lockFolder(folder: string): { readonly release: () => void } {
 	makeFolder(folder);
 	const pidFile = join(folder, "lock.pid");
 	let database: DatabaseSync | undefined;

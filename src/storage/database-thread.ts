@@ -29,7 +29,7 @@ export function serveDatabase(folder: string, port: MessagePort): void {
 		answerRequests(folder, port, new Store(database));
 		port.postMessage(success({ restored, report }), []);
 	} catch (error) {
-		port.postMessage(failure(folder, error), []);
+		port.postMessage(handleError(folder, error), []);
 	}
 }
 
@@ -46,7 +46,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 			if (store.needsSync) store.sync();
 		} catch (error) {
 			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write fails too, and its caller reports that.
-			failure(folder, error);
+			handleError(folder, error);
 			syncTimer = setTimeout(sync, SYNC_DELAY_MS);
 		}
 	};
@@ -59,9 +59,9 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 				throw new LedgerError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
 			store.write(changes);
 		} catch (error) {
-			reply = failure(folder, error);
+			reply = handleError(folder, error);
 		}
-		// A change that would leave a gap in a journal must not make the others fail, so they are repeated one by one.
+		// "gap": one change has a batch of results whose predecessor is not stored. The others must not fail with it, so we retry them one by one.
 		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) return changes.forEach((change) => write([change]));
 		for (const _ of changes) port.postMessage(reply, []);
 		if (store.needsSync) syncTimer ??= setTimeout(sync, SYNC_DELAY_MS);
@@ -79,7 +79,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 			store.close();
 			port.postMessage(success(null), []);
 		} catch (error) {
-			port.postMessage(failure(folder, error), []);
+			port.postMessage(handleError(folder, error), []);
 		}
 	};
 	// Takes all requests that are waiting at the port, so that consecutive writes can be combined.
@@ -98,8 +98,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 
 const success = (value: unknown): Reply => ({ type: "done", value });
 
-/** Returns the reply for an error, and marks the database as damaged if the error shows that. Rethrows bugs. */
-function failure(folder: string, error: unknown): Reply {
+/** If the error shows damage, marks the database for replacement at the next start. Returns the reply for the daemon. Rethrows bugs. */
+function handleError(folder: string, error: unknown): Reply {
 	const { code, message } = toLedgerError(error, databasePath(folder));
 	if (code === "damaged") markDamaged(folder, message);
 	return { type: "error", code, message };

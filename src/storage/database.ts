@@ -1,7 +1,9 @@
-// Opens the file of the node's database, ledger.sqlite, and checks it for damage first. A damaged file is renamed, never deleted, and its intact content is
-// copied into a new one (salvage.ts). A file that a later version of this program has written is left untouched.
-// If content was lost, the new database records that in the note "lost-ledger". The node then asks its peers for the end of its own journal (its signed log
-// of results) before it appends to it: signing a second batch with the same number would make its key untrusted for good.
+// Opens the node's database file, ledger.sqlite, in three steps:
+// 1. Check it without changing it. A file that a later version of this program has written is refused.
+// 2. If it is damaged, copy what is intact into ledger.sqlite.new (salvage.ts), rename the damaged file, and put the new one in its place.
+// 3. Open it for writing, and read the state with which the node resumes.
+// Losing data is dangerous. The node publishes its results in its journal, a chain of numbered, signed batches, and if it ever used a number twice, peers
+// would reject its key for good. So after a loss we store the key in the row `lostKey` of the table "notes": the node then asks its peers for the last number.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -21,13 +23,13 @@ const BUSY_TIMEOUT_MS = 5_000;
 const MAX_CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */
 const MAX_WAL_BYTES = 16 * 1_048_576;
-/** The three files that make up a database. */
+/** The three files of an SQLite database: write-ahead log, its index, and the main file. */
 const FILE_SUFFIXES = ["-wal", "-shm", ""];
 
 interface OpenedDatabase {
 	readonly database: DatabaseSync;
 	readonly restored: StoredState;
-	/** One line for the log, if a damaged database was moved aside. */
+	/** One line for the log, if a damaged database was replaced. */
 	readonly report?: string;
 }
 
@@ -38,7 +40,7 @@ export function databasePath(folder: string): string {
 /** The caller must hold the folder's lock. Throws LedgerError or SQLite's errors. */
 export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
-	// An earlier start was killed in the middle of the renames in replaceDamaged().
+	// Completes step 2 if an earlier start was killed after it had renamed the damaged file.
 	if (!existsSync(path) && existsSync(`${path}.new`)) renameSync(`${path}.new`, path);
 	try {
 		if (existsSync(path)) assertHealthy(path);
@@ -88,16 +90,16 @@ function assertHealthy(path: string): void {
 /** Creates the database if it is missing. */
 function openForWriting(path: string): OpenedDatabase {
 	const folder = dirname(path);
+	// The key is generated after the first database. So if a key exists when migrate() creates the tables, an earlier database was lost.
 	const key = hasIdentity(folder) ? readPublicKey(folder) : "";
-	const recordLoss = key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
+	const noteLossSql = key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
 	const database = openSqlite(path, { timeout: BUSY_TIMEOUT_MS });
 	try {
 		database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`);
-		// If the database is new but the node already has a key, it had a database before, which was deleted or damaged.
-		migrate(database, recordLoss);
-		// Releases up to 0.1.0 did not record such a loss, but the file that they moved aside still shows it.
+		migrate(database, noteLossSql);
+		// Releases up to 0.1.0 wrote no such note. Their losses show as a renamed damaged file beside a database without batches of our own.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
-		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) database.exec(recordLoss);
+		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) database.exec(noteLossSql);
 		return { database, restored: readState(database) };
 	} catch (error) {
 		database.close();
@@ -105,7 +107,7 @@ function openForWriting(path: string): OpenedDatabase {
 	}
 }
 
-/** Builds the new database completely before it replaces the damaged one. Throws LedgerError if the disk has no room for it. */
+/** Step 2. The new database is complete and synced before the first rename. Throws LedgerError if the disk has no room for it. */
 function replaceDamaged(path: string): { readonly movedTo: string; readonly batchCount: number } {
 	const newPath = `${path}.new`;
 	for (const suffix of FILE_SUFFIXES) rmSync(newPath + suffix, { force: true });
@@ -113,7 +115,7 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
 		const { batchCount, isComplete } = salvage(path, store);
-		// Nothing was lost after all, so the peers need not be asked.
+		// openForWriting() has noted a loss. We clear that note if all journals could be copied.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
@@ -127,15 +129,13 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 	}
 }
 
-/**
- * Throws LedgerError if a value is damaged, because the next write would overwrite it. Also checks the last batch of each journal: the next batch will
- * contain its hash, and a wrong hash would make the journal invalid for good.
- */
+/** Reads the small tables and the end of each journal. Throws LedgerError if they are damaged, before the next write overwrites or builds on them. */
 function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
 	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j
 		LEFT JOIN pages p ON p.journal = j.id AND p.seq = j.seq WHERE j.seq > 0 ORDER BY j.id`;
 	const journals = Array.from(rowByRow<[string, number, string, number, string | null]>(database, sql), ([key, seq, hash, bytes, text]) => {
+		// The next batch will contain this hash, and a wrong one would make the journal invalid for good.
 		if (text !== null && hashText(text) === hash && isBatchOf(text, key, seq)) return { key, seq, hash, bytes };
 		throw new LedgerError("damaged", `the database is damaged: the last batch of ${key} is lost`);
 	});

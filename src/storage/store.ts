@@ -46,7 +46,7 @@ export interface RecordsChunk {
 	readonly lastId: number | null;
 }
 
-/** A chunk ends with the batch that brings it to this size. It keeps the main thread busy for about a millisecond. */
+/** Batches are added to a chunk until it has at least this many records. The main thread needs about a millisecond for them. */
 const RECORDS_PER_CHUNK = 4_096;
 /** A record takes at least four bytes. */
 const MAX_RECORDS_PER_BATCH = MAX_BATCH_BYTES / 4;
@@ -116,7 +116,7 @@ export class Store {
 		type Row = [number, number, number, string, string, string];
 		for (const [id, journalId, seq, sum, sig, text] of rowByRow<Row>(this.#database, sql, afterId, this.#lastBatchIdAtOpening)) {
 			const journal = this.#journalsAtOpening.get(journalId);
-			// The batch was stored after the opening, and has reused the id of a deleted one.
+			// A journal that is newer than the opening: SQLite has reused the id of a deleted batch for this one.
 			if (journal === undefined) continue;
 			assertIntact({ key: journal.key, seq, sum, sig, text });
 			const batch = toBatch({ text, sig });

@@ -57,7 +57,7 @@ const STDOUT = 1;
 
 interface Output {
 	readonly write: (line: string) => void;
-	/** Resolves when everything is written, or the time for that is over. */
+	/** Resolves when everything is written, or after a timeout. */
 	readonly end: () => Promise<void>;
 }
 

@@ -29,7 +29,6 @@ export class MessageLog {
 	/** When the node was last reset, in Unix seconds. */
 	resetAt: number | null = null;
 	readonly peers = new PeerHistory();
-	/** The primes that this node has accepted, each with its finder. */
 	readonly acceptedPrimes: Discovery[] = [];
 	/** Those primes of other nodes that a test of this node confirmed. */
 	readonly confirmedPrimes: Confirmation[] = [];

@@ -1,5 +1,6 @@
 // Connects the HTTP API to a daemon. createView() reads the node's state and counters from its components, and createControl() turns commands such as
 // POST /sleep into inputs of the core. http/contract.ts describes both interfaces and each field.
+// In the core, `node.base` is the base protocol; the search is either `shared` with other nodes or `alone`, and the other of the two is null.
 import type { NodeConfig } from "../../config/options.ts";
 import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
 import type { Core } from "../../node/core.ts";
