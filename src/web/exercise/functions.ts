@@ -15,7 +15,7 @@ const JAVASCRIPT = `// Every node in the picture runs this for each message that
 export default function respond(state, message) {
 	const actions = [];
 
-	// The node that sent this copy is alive. Record that, or it will be evicted:
+	// The sender of this copy is alive. Record that, or it will be evicted:
 0	// actions.push({ do: "hear", peer: message.msg_forwarder });
 1	actions.push({ do: "hear", peer: message.msg_forwarder });
 
@@ -67,7 +67,7 @@ const IF_DUPLICATE = "if msg_originator == MY_PORT or (msg_originator, msg_id) i
 const PYTHON = `# Every node in the picture runs this for each message that it receives.
 def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 
-    # The node that sent this copy is alive. Record that, or it will be evicted:
+    # The sender of this copy is alive. Record that, or it will be evicted:
 0    # update_last_heard_from(msg_forwarder)
 1    update_last_heard_from(msg_forwarder)
 
