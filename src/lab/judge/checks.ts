@@ -29,13 +29,13 @@ export interface Check {
 export const TRIALS = {
 	answering: checksOf("1", {
 		pong: [3, "A PING is answered with a PONG on the same link."],
-		"pong-fields": [2, "A PONG has ttl 0 and data null; its forwarder and originator are the node's own id, which is its port."],
+		"pong-fields": [2, "A PONG has ttl 0 and data null; its forwarder and its originator are the node's own id, its port."],
 		"pong-each": [3, "Each new PING is answered, on every link."],
 		"closed-link": [4, "The node keeps running when a link closes without a message."],
 	}),
 	always: checksOf("2", {
-		lines: [2, "Every line that the node sends is one JSON object in UTF-8 with valid values in all six fields."],
-		"own-id": [2, "Every message that the node sends has the node's own id as msg_forwarder."],
+		lines: [2, "Every line that the node sends is one JSON object in UTF-8 with all six fields in their ranges."],
+		"own-id": [2, "msg_forwarder of every message that the node sends is its own id."],
 		counter: [2, "Each message that the node creates has a larger msg_id than the one before."],
 	}),
 	framing: checksOf("2", {
@@ -50,7 +50,7 @@ export const TRIALS = {
 		"not-json": [9, "A line that is not JSON does not crash the node."],
 		"not-an-object": [9, "JSON that is not an object does not crash the node."],
 		"too-deep": [9, "JSON that is nested thousands of levels deep does not crash the node."],
-		"endless-line": [1, "A line longer than 65,536 bytes does not crash the node."],
+		"endless-line": [1, "A line longer than 65,536 bytes does not stop the node."],
 		"invalid-utf8": [1, "Invalid UTF-8 is rejected, not replaced."],
 		"missing-field": [2, "A line that lacks one of the six fields has no effect."],
 		"wrong-field": [2, "A line with a field of the wrong type or out of range has no effect, and does not crash the node."],
@@ -141,7 +141,7 @@ export const TRIALS = {
 		"finds-above": [3, "The search continues above the largest prime that others have found."],
 	}),
 	verifying: checksOf("6", {
-		"false-dropped": [7, "A PRIME whose Mersenne number has a small factor is dropped, and not forwarded."],
+		"false-dropped": [7, "A PRIME whose number has a small factor is dropped, and not forwarded."],
 		"true-claim": [7, "A claimed prime becomes the largest once the node's own test confirms it."],
 		"false-claim": [7, "A false claim that only a full test can refute never becomes the largest."],
 		"lowest-credited": [3, "If several nodes found the same prime, the lowest id is credited, whichever message arrived first."],
