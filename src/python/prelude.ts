@@ -24,7 +24,7 @@ class _Clock:
 
 _clock = sys.modules["time"] = _Clock()
 
-# RECEIVED_MESSAGES is cleared at this size to bound its memory. No duplicate is missed: handle() restores the entry of the current message.
+# RECEIVED_MESSAGES is cleared at this size to bound its memory. That loses nothing: handle() re-adds the current message if it is a duplicate.
 _MAX_SEEN_MESSAGES = 20000
 
 def _merge_dicts(*parts):
@@ -76,7 +76,7 @@ class _Node:
         if not callable(self.respond):
             raise Exception('there is no function: write "def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):"')
 
-    def handle(self, peers, biggest_prime, sender, msg_id, has_seen, message):
+    def handle(self, peers, biggest_prime, sender, next_msg_id, has_seen, message):
         state, seen, sent = self.state, self.seen, self.sent
         last_seen = state["peers"]
         for peer in list(last_seen):
@@ -85,13 +85,14 @@ class _Node:
         for peer in peers:
             if peer not in last_seen:
                 last_seen[peer] = _clock.time()
-        state["biggest_prime"], state["biggest_prime_sender"], state["msg_id"] = biggest_prime, sender, msg_id
+        state["biggest_prime"], state["biggest_prime_sender"], state["msg_id"] = biggest_prime, sender, next_msg_id
         sent.clear()
         if len(seen) > _MAX_SEEN_MESSAGES:
             seen.clear()
         # The real node decides what is a duplicate, since only it knows when a peer has restarted and reuses its msg_ids.
-        # Solutions identify a message by (msg_id, msg_originator) or by the reverse pair, so both are updated.
-        for key in ((message[1], message[3]), (message[3], message[1])):
+        # Solutions identify a message by either order of this pair, so both are updated.
+        _, msg_id, _, originator, _, _ = message
+        for key in ((msg_id, originator), (originator, msg_id)):
             if has_seen:
                 seen.add(key)
             else:
@@ -108,7 +109,7 @@ _code = None
 def _load(source, file):
     global _code
     code = compile(source, file, "exec")
-    # A trial run: if the file raises an error, the previous version stays in use.
+    # Runs the file once as a test: if the file raises an error, the previous version stays in use.
     _Node(0, code)
     _nodes.clear()
     _code = code

@@ -15,8 +15,7 @@ class PythonError extends Error {
 	override readonly name = "PythonError";
 
 	constructor(traceback: string, file: string) {
-		const lines = traceback.trim().split("\n");
-		super(lines.at(-1));
+		super(traceback.trim().split("\n").at(-1));
 		// The innermost call in the user's file comes last.
 		const line = [...traceback.matchAll(/File "(.*)", line (\d+)/g)].findLast(([, name]) => name === file)?.[2];
 		this.stack = `${this.message}\n\tat ${file}${line === undefined ? "" : `:${line}`}`;
@@ -66,6 +65,7 @@ function callPython(file: string, fn: PythonFunction, ...args: string[]): unknow
 	}
 }
 
+/** The action "hear" marks a peer as alive, "remember" marks the message as seen, and "believe" sets the largest prime. */
 function toActions([alivePeers, isMarkedSeen, largest, sent]: Effects, id: number, message: Message): Action[] {
 	const actions: Action[] = alivePeers.map((peer) => ({ do: "hear", peer }));
 	if (isMarkedSeen) actions.push({ do: "remember" });

@@ -3,13 +3,19 @@
 
 /** A rough Python tokenizer. It matches a string literal, a comment, white space, a word, ** or any single character. */
 const TOKENS = /(?:"""(?:\\[^]|[^\\])*?"""|'''(?:\\[^]|[^\\])*?'''|"(?:\\[^]|[^"\\\n])*"|'(?:\\[^]|[^'\\\n])*')|#.*|\s+|\w+|\*\*|[^]/g;
-/** After these words a bracket starts a new expression. After any other word it is a call or an index. */
+const SPACE_OR_COMMENT = /^[\s#]/;
+const OPENING_BRACKET = /^[([{]$/;
+const CLOSING_BRACKET = /^[)\]}]$/;
+/** A word, a string or a closing bracket. A bracket after it is a call or an index, as in f(x) or a[0], unless the word is one of the KEYWORDS. */
+const END_OF_VALUE = /^[\w)\]}"']/;
 const KEYWORDS = /^(?:and|assert|await|elif|else|except|from|if|in|is|not|or|return|while|yield)$/;
 
+/** An opening bracket and what follows it. All numbers are indices into the list of tokens. */
 interface Bracket {
-	/** The token indices of the opening bracket, and of the first token of each comma-separated item inside. */
-	readonly start: number;
-	readonly items: number[];
+	readonly opening: number;
+	/** The first token of each item inside, and the commas that end the items. */
+	readonly itemStarts: number[];
+	readonly commas: number[];
 	/** True for a list, set, dictionary or tuple; false for the brackets of a call or an index. */
 	readonly isLiteral: boolean;
 }
@@ -17,41 +23,41 @@ interface Bracket {
 /** MicroPython 1.27 cannot parse [*a, b], {*a, b}, (*a, b) or {**a, "b": 1}. This turns them into calls of _list, _set, _tuple and _dict (prelude.ts). */
 export function withoutUnpacking(source: string): string {
 	const tokens = source.match(TOKENS) ?? [];
-	const open: Bracket[] = [];
+	const unclosed: Bracket[] = [];
 	let previous = "";
 	for (const [index, token] of tokens.entries()) {
-		if (/^(?:\s|#)/.test(token)) continue;
-		if (/^[)\]}]$/.test(token)) {
-			const bracket = open.pop();
+		if (SPACE_OR_COMMENT.test(token)) continue;
+		if (CLOSING_BRACKET.test(token)) {
+			const bracket = unclosed.pop();
 			if (bracket?.isLiteral === true) rewriteLiteral(tokens, bracket, index);
-		} else if (/^[([{,]$/.test(previous)) open.at(-1)?.items.push(index);
-		if (/^[([{]$/.test(token)) {
-			const followsValue = /^[\w)\]}"']/.test(previous) && !KEYWORDS.test(previous);
-			open.push({ start: index, items: [], isLiteral: !followsValue });
+		} else if (token === ",") unclosed.at(-1)?.commas.push(index);
+		else if (previous === "," || OPENING_BRACKET.test(previous)) unclosed.at(-1)?.itemStarts.push(index);
+		if (OPENING_BRACKET.test(token)) {
+			const isCallOrIndex = END_OF_VALUE.test(previous) && !KEYWORDS.test(previous);
+			unclosed.push({ opening: index, itemStarts: [], commas: [], isLiteral: !isCallOrIndex });
 		}
 		previous = token;
 	}
 	return tokens.join("");
 }
 
-/** Rewrites a literal in place if it contains * or **: {**a, "b": 1} becomes _dict(a, {"b": 1}). `end` is the index of its closing bracket. */
-function rewriteLiteral(tokens: string[], { start, items }: Bracket, end: number): void {
-	if (!items.some((item) => tokens[item]!.startsWith("*"))) return;
-	const isDictionary = items.some((item) => tokens[item] === "**");
-	const name = isDictionary ? "_dict" : { "[": "_list", "{": "_set", "(": "_tuple" }[tokens[start]!]!;
+/** If the literal contains * or **, replaces its tokens in place: [*a, b] becomes _list(*a, b), and {**a, "b": 1} becomes _dict(a, {"b": 1}). */
+function rewriteLiteral(tokens: string[], { opening, itemStarts, commas }: Bracket, closing: number): void {
+	if (!itemStarts.some((start) => tokens[start]!.startsWith("*"))) return;
+	const isDictionary = itemStarts.some((start) => tokens[start] === "**");
+	const name = isDictionary ? "_dict" : { "[": "_list", "{": "_set", "(": "_tuple" }[tokens[opening]!]!;
 	// "in[*a]" must not become "in_list(*a)".
-	const isAfterWord = /\w$/.test(tokens[start - 1] ?? "");
-	tokens[start] = `${isAfterWord ? " " : ""}${name}(`;
-	tokens[end] = ")";
+	const isAfterWord = /\w$/.test(tokens[opening - 1] ?? "");
+	tokens[opening] = `${isAfterWord ? " " : ""}${name}(`;
+	tokens[closing] = ")";
 	if (!isDictionary) return;
-	for (const [index, item] of items.entries()) {
-		if (tokens[item] === "**") tokens[item] = "";
+	// _dict() merges dictionaries, so each item must become one: **a loses its stars, and "b": 1 gets braces.
+	for (const [item, start] of itemStarts.entries()) {
+		const end = commas[item] ?? closing;
+		if (tokens[start] === "**") tokens[start] = "";
 		else {
-			// A pair such as "b": 1 is wrapped in braces. It ends at the comma before the next item, or at the closing bracket.
-			let pairEnd = index + 1 < items.length ? items[index + 1]! - 1 : end;
-			while (pairEnd < end && tokens[pairEnd] !== ",") pairEnd--;
-			tokens[item] = `{${tokens[item]!}`;
-			tokens[pairEnd] = `}${tokens[pairEnd]!}`;
+			tokens[start] = `{${tokens[start]!}`;
+			tokens[end] = `}${tokens[end]!}`;
 		}
 	}
 }

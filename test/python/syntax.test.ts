@@ -9,7 +9,7 @@ test.each([
 	["return (*a, b)", "return _tuple(*a, b)"],
 	['x = {**message, "ttl": ttl - 1}', 'x = _dict(message, {"ttl": ttl - 1})'],
 	['x = {"a": [1, 2], "b": 3, **y, **z}', 'x = _dict({"a": [1, 2]}, {"b": 3}, y, z)'],
-	['x = {\n\t**y, # all\n\t"a": f(*b),\n}', 'x = _dict(\n\ty, # all\n\t{"a": f(*b),\n})'],
+	['x = {\n\t**y, # all\n\t"a": f(*b),\n}', 'x = _dict(\n\ty, # all\n\t{"a": f(*b)},\n)'],
 	["x = [[*a], [*b]]", "x = [_list(*a), _list(*b)]"],
 	["for peer in[*a]:", "for peer in _list(*a):"],
 	["except (*ERRORS, KeyError):", "except _tuple(*ERRORS, KeyError):"],
