@@ -1,19 +1,8 @@
 // `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. Each contains everything that is needed to run the program:
 // Node, the packages, the built program, and scripts to start it.
-import {
-	chmodSync,
-	copyFileSync,
-	cpSync,
-	createWriteStream,
-	existsSync,
-	mkdirSync,
-	readdirSync,
-	readFileSync,
-	rmSync,
-	writeFileSync,
-} from "node:fs";
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import yazl from "yazl";
 import { installRuntime, npm, pinnedNodes, ROOT, run } from "./runtime.js";
 
@@ -23,7 +12,7 @@ const CONTENT = ["bin", "dist", "docs", "README.md", "LICENSE", "package.json", 
 /** Node 26 needs this library, which some Linux systems do not have. */
 const LIBATOMIC_PATHS = ["/usr/lib/x86_64-linux-gnu/libatomic.so.1", "/usr/lib64/libatomic.so.1"];
 
-/** Templates of the launcher scripts. */
+/** Templates of the launcher scripts. SCRIPT stands for the file in bin/ that the launcher runs. */
 const LINUX_LAUNCHER = `#!/bin/sh
 here=$(dirname "$(readlink -f "$0")")
 LD_LIBRARY_PATH="$here/lib\${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" exec "$here/node" "$here/bin/SCRIPT" "$@"
@@ -76,5 +65,5 @@ async function zip(folder, name, archive) {
 		if (entry.isFile()) file.addFile(path, `${name}${path.slice(folder.length).replaceAll("\\", "/")}`);
 	}
 	file.end();
-	await pipeline(file.outputStream, createWriteStream(archive));
+	await writeFile(archive, file.outputStream);
 }

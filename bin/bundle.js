@@ -38,12 +38,7 @@ const stubStringWidth = {
 /** Replaces imports of built-in modules with process.getBuiltinModule(). An import would evaluate all their exports, and load further modules for that. */
 const directBuiltins = {
 	name: "direct builtins",
-	renderChunk: (code) => ({
-		code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, (line, names, id) =>
-			isBuiltin(id) ? replaceImport(names, id) : line,
-		),
-		map: null,
-	}),
+	renderChunk: (code) => ({ code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, replaceImport), map: null }),
 };
 
 for (const name of readdirSync("dist")) if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
@@ -80,7 +75,8 @@ function preserveModuleUrl(code, path) {
 }
 
 /** Returns the code that replaces an import, on one line to preserve line numbers. A lazy module is loaded when one of its functions is first called. */
-function replaceImport(names, id) {
+function replaceImport(statement, names, id) {
+	if (!isBuiltin(id)) return statement;
 	const from = `process.getBuiltinModule("${id}")`;
 	if (!LAZY_MODULES.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
 	const imports = names.split(", ").map((name) => name.split(" as "));
@@ -90,8 +86,7 @@ function replaceImport(names, id) {
 /** Returns the licences of the packages that are included in the bundles. */
 function licensesOf(modules) {
 	const folders = new Set(modules.flatMap((id) => /^.*node_modules[\\/][^\\/]+/.exec(id)?.[0] ?? []));
-	const files = [...folders].flatMap((folder) =>
-		readdirSync(folder).flatMap((name) => (/^licen[cs]e/i.test(name) ? join(folder, name) : [])),
-	);
+	const paths = [...folders].flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
+	const files = paths.filter((path) => /^licen[cs]e/i.test(basename(path)));
 	return files.map((file) => `${basename(dirname(file))}\n\n${readFileSync(file, "utf8")}`).join("\n\n");
 }

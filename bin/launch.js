@@ -5,16 +5,12 @@ import { existsSync } from "node:fs";
 import { fetchNode, findNode, passSignals, ROOT, SetupError } from "./runtime.js";
 
 const cli = `${ROOT}dist/cli/main.js`;
-if (existsSync(cli)) launch();
-else fail("gimps-node is not built yet: run `npm run build` in its folder");
-
-function launch() {
-	try {
-		runInChild(findNode() ?? fetchNode((line) => process.stderr.write(`gimps-node: ${line}\n`)));
-	} catch (error) {
-		if (!(error instanceof SetupError)) throw error;
-		fail(`gimps-node: ${error.message}`);
-	}
+try {
+	if (!existsSync(cli)) fail("gimps-node is not built yet: run `npm run build` in its folder");
+	else runInChild(findNode() ?? fetchNode((line) => process.stderr.write(`gimps-node: ${line}\n`)));
+} catch (error) {
+	if (!(error instanceof SetupError)) throw error;
+	fail(`gimps-node: ${error.message}`);
 }
 
 /** Forwards termination signals to the child, and exits the way it does. If this process is killed, the child sees its IPC channel close and exits. */

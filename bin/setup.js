@@ -90,6 +90,7 @@ function applyEnvDefaults([first = "", ...words]) {
 function runCommand([command, ...args]) {
 	if (command === undefined) return;
 	const script = command === "node" ? [] : [command === "gimps-node" ? "bin/gimps-node.js" : scriptOf(command)];
+	// On Windows, passSignal() asks the child to exit by closing this channel.
 	const channel = process.platform === "win32" ? ["ipc"] : [];
 	const child = spawn(node, [...script, ...args], { stdio: ["inherit", "inherit", "inherit", ...channel] });
 	passSignals(child);

@@ -70,6 +70,7 @@ def write_settings():
         if not settings.has_section(section):
             settings.add_section(section)
     settings.set("Internals", "program", "gimps-node " + VERSION)
+    # --num-cache is the number of workers minus one. The limit allows two assignments for each worker.
     needed = 2 * (int(option("--num-cache", 0)) + 1)
     if int(settings.get("PrimeNet", "MaxExponents", fallback=None) or DEFAULT_MAX_EXPONENTS) < needed:
         settings.set("PrimeNet", "MaxExponents", str(needed))
@@ -80,6 +81,7 @@ def write_settings():
 
 
 def wrap(owner, name, decorator):
+    """Replaces the function owner.name with decorator(owner.name). The functions below are such decorators."""
     setattr(owner, name, decorator(getattr(owner, name)))
 
 
@@ -111,12 +113,14 @@ def show_selected(emit):
 
 
 def write_sent_results_at_once(open_text):
-    def open_unbuffered(path, *args, **kwargs):
+    """Flushes each line of AutoPrimeNet's record of sent results, because stop() exits without flushing files."""
+
+    def open_line_buffered(path, *args, **kwargs):
         if str(path).endswith("results_sent.txt"):
             kwargs["buffering"] = 1
         return open_text(path, *args, **kwargs)
 
-    return open_unbuffered
+    return open_line_buffered
 
 
 def track_created_locks(open_file):

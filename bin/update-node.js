@@ -22,11 +22,8 @@ writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
 
 function newestOf(name, major) {
 	const args = ["view", `${name}@${major}`, "version", "dist.integrity", "--json"];
-	const { status, stdout } = spawnSync("npm", args, {
-		encoding: "utf8",
-		stdio: ["ignore", "pipe", "inherit"],
-		shell: process.platform === "win32",
-	});
+	const shell = process.platform === "win32";
+	const { status, stdout } = spawnSync("npm", args, { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"], shell });
 	if (status !== 0) {
 		process.stderr.write(`npm did not say which versions of ${name}@${major} it has: package.json stays as it was\n`);
 		process.exit(1);
