@@ -19,7 +19,7 @@ import { createSharedChecks } from "./shared-checks.ts";
 
 /** Long enough for a user to watch the other nodes evict the one that crashed. */
 const RESTART_DELAY_MS = 20_000;
-/** A listener starts when the nodes before it are up, or after this time on a busy machine. */
+/** A listener (a node that does not search) starts when the nodes before it are up, or after this time on a busy machine. */
 const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
 const STOP_TIMEOUT_MS = 8_000;
@@ -72,6 +72,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			port: clusterPort(this.#config, index),
 			http: this.#dependencies.httpPorts + index,
 			peers,
+			// --listeners N and --ours N each apply to the last N of the initial nodes. Nodes that are added later are listeners.
 			isListener: index >= nodes - listeners,
 			isOurs: index >= nodes - ours && index < nodes,
 			process: null,
@@ -202,7 +203,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		return port !== null && this.start(port);
 	}
 
-	/** Adds a node without starting it. Returns its port, or null if the cluster is full. */
+	/** Adds a node without starting it. Returns its port, or null if the cluster is full or the next port belongs to the dashboard. */
 	addStopped(): number | null {
 		const port = clusterPort(this.#config, this.members.length);
 		if (this.members.length === CLUSTER_NODES_MAX || port === this.#config.http) return null;

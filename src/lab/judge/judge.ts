@@ -63,13 +63,11 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 	};
 	const wantedChecks = (name: keyof typeof TRIALS): CheckId[] => options.checks.filter((id) => id in TRIALS[name]);
 	const invariants = wantedChecks("always") as InvariantId[];
-	const allNames = Object.keys(SCENARIOS) as TrialName[];
-	const neededNames = allNames.filter((name) => wantedChecks(name).length > 0);
-	// If only invariants are wanted, all trials run, so that there are messages to examine.
-	const names = neededNames.length > 0 ? neededNames : allNames;
+	const names = trialsNeededFor(options.checks);
 	const ports = dealPorts(PORTS_PER_TRIAL, PORT_RANGE);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-judge-"));
 	try {
+		// Each trial gets its own range of consecutive ports.
 		const firstPorts: number[] = [];
 		while (firstPorts.length < names.length) firstPorts.push(await ports.row());
 		const running = names.map(async (name, index) => {
@@ -82,6 +80,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 			};
 			const trialOptions = { ...options, firstPort: firstPorts[index]!, onOutcome };
 			const { trial, reason } = await runTrial(SCENARIOS[name], trialOptions, mkdtempSync(join(folder, "node-")), done.signal);
+			// This affects only the checks that have no outcome yet.
 			for (const id of ids) setOutcome(id, { is: "not reached", reason });
 			return trial;
 		});
@@ -96,6 +95,13 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 		ports.close();
 		rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 	}
+}
+
+/** If only invariants are wanted, all trials are needed, so that there are messages to examine. */
+function trialsNeededFor(checks: readonly CheckId[]): TrialName[] {
+	const all = Object.keys(SCENARIOS) as TrialName[];
+	const needed = all.filter((name) => checks.some((id) => id in TRIALS[name]));
+	return needed.length > 0 ? needed : all;
 }
 
 /** Runs one trial and stops its node. The returned `reason` explains why any remaining checks were not reached. Rejects if the judge is interrupted. */

@@ -18,8 +18,11 @@ const INITIAL_LINKS = 3;
 const LINK_DELAY_MS = 100;
 /** The ttl of test broadcasts: high enough to reach every node. */
 const BROADCAST_HOPS = 12;
-const BROADCASTS_PER_PHASE = 5;
-/** Before the measurements, one node after another originates a broadcast, so that all nodes know each other, as in a network that has run for a day. */
+/** Each phase sends one broadcast from each of these nodes, which are spread around the network. The numbers are indices, from 0. */
+const ORIGINS = [3, 10, 17, 24, 6];
+/** With churn: the node that is down during each of those broadcasts. */
+const VICTIMS = [1, 6, 11, 16, 21];
+/** Before the measurements, each node in turn sends a broadcast, this far apart. All nodes then know each other, as in a network that has run for a day. */
 const WARM_UP_INTERVAL_MS = 150;
 /** How long the nodes then get to connect to the peers that they have learned of. */
 const CONNECT_MS = 6_000;
@@ -82,20 +85,20 @@ interface NetworkOptions {
 /** Returns the result of each level, and in `saw` one line for each broadcast, followed by any advice. Always kills the nodes that it started. */
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
-	// Ports are reserved in the same way as for the other levels, so that several judges can run at the same time.
+	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 uses the same ranges, so both can run at the same time.
 	const ports = dealPorts(PORTS_PER_TRIAL, PORT_RANGE);
 	const network = new TestNetwork(options, await ports.row(), folder);
 	options.report(`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`);
 	try {
 		await network.start();
 		const undisturbed: Measurement[] = [];
-		for (let round = 0; round < BROADCASTS_PER_PHASE; round++) undisturbed.push(await network.measure(round, TIMEOUT_MS.undisturbed));
+		for (const origin of ORIGINS) undisturbed.push(await network.measure(origin, TIMEOUT_MS.undisturbed));
 		options.report("now a tenth of the links are cut, and nodes come and go");
 		network.cutEveryTenthLink();
 		const withChurn: Measurement[] = [];
-		for (let round = 0; round < BROADCASTS_PER_PHASE; round++) {
+		for (const [round, origin] of ORIGINS.entries()) {
 			await network.churn(round);
-			withChurn.push(await network.measure(round, TIMEOUT_MS.churn));
+			withChurn.push(await network.measure(origin, TIMEOUT_MS.churn));
 		}
 		const saw = [...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`), ...withChurn.map((m) => `level 11, ${describe(m)}`)];
 		return { levels: grade(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
@@ -199,9 +202,8 @@ class TestNetwork {
 	}
 
 	/** Starts a test broadcast, and observes the network until the broadcast is over. */
-	async measure(round: number, timeoutMs: number): Promise<Measurement> {
-		// The origins are spread around the ring (indices 3, 10, 17, 24, 6), and never down: see churn().
-		const origin = this.#firstId + ((round * 7 + 3) % NODE_COUNT);
+	async measure(originIndex: number, timeoutMs: number): Promise<Measurement> {
+		const origin = this.#firstId + originIndex;
 		const missing = new Set([...this.#running.keys()].filter((id) => id !== origin));
 		const result: Measurement = { origin, missing, lastNode: origin, latencyMs: 0, messages: 0, unrelatedPrimes: 0 };
 		const startedAt = performance.now();
@@ -249,13 +251,13 @@ class TestNetwork {
 		this.#applyConditions();
 	}
 
-	/** Restarts the node that was killed in the previous round, and kills another one (indices 1, 6, 11, 16, 21). */
+	/** Restarts the node that was killed in the previous round, and kills the next of the VICTIMS. */
 	async churn(round: number): Promise<void> {
-		const victim = this.#firstId + round * 5 + 1;
 		if (round > 0) {
-			await this.#startNode(victim - 5);
+			await this.#startNode(this.#firstId + VICTIMS[round - 1]!);
 			await this.#wait(CONNECT_MS / 2);
 		}
+		const victim = this.#firstId + VICTIMS[round]!;
 		this.#running.get(victim)!.kill();
 		this.#running.delete(victim);
 	}

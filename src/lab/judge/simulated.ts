@@ -83,7 +83,8 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 /** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
 function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDependencies {
 	const chance = new Chance(SEED);
-	const connections = new Connections(clock, chance, true);
+	const isLoopback = true;
+	const connections = new Connections(clock, chance, isLoopback);
 	connections.mostDelayMs = MAX_DELAY_MS;
 	let nextMessageId = 1;
 	return {

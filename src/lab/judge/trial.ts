@@ -135,6 +135,14 @@ export class Trial {
 		await this.wait(QUIET_MS);
 	}
 
+	/** Fails the current check if the node answers the message that has just been sent on the link. One PONG is expected, for the PING of sync(). */
+	async assertUnanswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
+		const earlierPongs = link.messages("PONG").length;
+		await this.sync(link);
+		const pongs = link.messages("PONG").slice(earlierPongs);
+		assert(pongs.length <= 1, reason, ...evidence, pongs[0]);
+	}
+
 	/** Starts or restarts the node with these configured peers. Resolves once it accepts connections. */
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { startWithinMs, onSlowStart } = this.#options;

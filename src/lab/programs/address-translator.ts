@@ -13,7 +13,7 @@ import type { LinkEnds, LinkEvent } from "./messages.ts";
 const LINK_NUMBERS_PER_NODE = 2 ** 32;
 /** A program that leaves more than this unread is disconnected. */
 const MAX_UNREAD_BYTES = 1_048_576;
-/** Matches every integer in a message, since programs may put ids into fields of their own. Group 1 matches if the field is known not to hold an id. */
+/** Matches every integer in a message, since programs may put ids into fields of their own. Group 1 captures the name of a field that never holds an id. */
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
 /** The limit for lines on one connection: many times what a node sends in a busy network of 100. */
@@ -55,6 +55,7 @@ export class AddressTranslator {
 	/** Opens the proxy port of a node. It equals the id if that port is free. Otherwise any free port is used, or with `mustEqualId` the promise rejects. */
 	async openProxy(id: number, mustEqualId = false): Promise<void> {
 		if (this.#proxyPorts.has(id)) return;
+		// Set at once, so that a second call does not open another proxy meanwhile.
 		this.#proxyPorts.set(id, id);
 		const server = createServer((socket) => this.#onProxyConnection(id, socket)).unref();
 		await once(server.listen(id, "127.0.0.1"), "listening").catch(async (error: unknown) => {

@@ -37,12 +37,13 @@ const DEFAULT_RECORD = {
 	/** The highest level of the judge that the node has passed, and the first rule that it still breaks. */
 	level: 0,
 	next: "",
-	/** When each level was first passed, in Unix seconds, beginning with level 1. */
+	/** When each level was first passed, in Unix seconds, beginning with level 1. The 0 only gives parseLike() the type of the elements. */
 	passed: [0],
 	/** How the student's program exited, with its last output; "" if it has not. */
 	ended: "",
 };
 
+/** One node of a student. A student who runs several programs has one of these for each. */
 interface Student {
 	readonly record: typeof DEFAULT_RECORD;
 	/** The latest connection, open or closed; null if the student has not connected since this process started. */
@@ -81,7 +82,7 @@ export class Classroom {
 	readonly #pending = new PendingConnections<Duplex>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
-	/** Joins run one at a time, or two programs of one student that join at the same moment would get the same id. */
+	/** Joins wait until the cluster has started. They run one at a time, or two programs of one student could get the same id. */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
 	/** Saves run one at a time, since they use the same temporary files. */
 	#saveQueue: Promise<void> = Promise.resolve();
@@ -144,40 +145,41 @@ export class Classroom {
 		readLines(socket, onLine, { rate: STUDENT_RATE, onExceeded: () => student !== null && this.#setCondition(student, "flooding") });
 	}
 
-	/** Gives a returning student the previous node id, and adds a node for a new student. Resolves with null if the cluster is full. */
+	/** Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves with null if the cluster is full. */
 	async #join(connection: Connection, request: Partial<JoinRequest>): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
 		const name = printableName(String(request.name), MAX_NAME_CHARACTERS);
 		const key = typeof request.key === "string" ? request.key.slice(0, 64) : name;
-		// One student may run several programs. Each gets back the id that it asks for, or else one that no other program is using.
-		const withSameKey = this.#students.filter(({ record }) => record.key === key);
-		const disconnected = withSameKey.find((other) => other.connection === null || other.connection.socket.destroyed);
-		const returning = withSameKey.find(({ record }) => record.id === request.id) ?? disconnected;
-		// If the student's machine lost its network, the old connection may still look open here.
-		returning?.connection?.socket.destroy();
-		await returning?.connection?.closed;
-		// Gives the cluster one turn of the event loop to notice that the old node has ended.
-		await new Promise(setImmediate);
-		const record = returning?.record ?? { ...DEFAULT_RECORD, name: this.#uniqueName(name), key, passed: [] };
-		// A previous id is no longer valid if the class was restarted with other ports.
-		const id = nodes().includes(record.id) ? record.id : addNode();
+		const returning = this.#findReturning(key, request.id);
+		await closePreviousConnection(returning);
+		// The previous node no longer exists if the class was restarted with other ports.
+		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
 		if (id === null) {
 			sendMessage(connection.socket, { type: "refused", reason: "the class has no room for another node" });
 			connection.socket.end();
 			return null;
 		}
-		record.id = id;
-		record.ended = "";
-		const student = returning ?? this.#addStudent(record);
+		const student = returning ?? this.#addStudent({ ...DEFAULT_RECORD, name: this.#uniqueName(name), key, passed: [] });
+		student.record.id = id;
+		student.record.ended = "";
 		student.connection = connection;
 		this.#setCondition(student, "starting");
-		void connection.closed.finally(() => {
-			connection.listening.resolve(false);
-			if (student.connection === connection && student.condition !== "ended") this.#setCondition(student, "away");
-		});
+		void connection.closed.then(() => this.#onDisconnected(student, connection));
 		startNode(id);
-		this.#saveInBackground();
+		void this.#queueSave();
 		return student;
+	}
+
+	/** Among the nodes that were created for this key, returns the one that the program asks for, or else one that no other program is using. */
+	#findReturning(key: string, requestedId: number | undefined): Student | undefined {
+		const candidates = this.#students.filter(({ record }) => record.key === key);
+		const disconnected = candidates.find(({ connection }) => connection === null || connection.socket.destroyed);
+		return candidates.find(({ record }) => record.id === requestedId) ?? disconnected;
+	}
+
+	#onDisconnected(student: Student, connection: Connection): void {
+		connection.listening.resolve(false);
+		if (student.connection === connection && student.condition !== "ended") this.#setCondition(student, "away");
 	}
 
 	/** Two students called ben are shown as "ben" and "ben 2". */
@@ -220,11 +222,11 @@ export class Classroom {
 			record.next = textOf(message.next, 200);
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
-			this.#saveInBackground();
+			void this.#queueSave();
 		} else if (message.type === "ends") {
 			record.ended = textOf(message.words, 2_000);
 			this.#setCondition(student, "ended");
-			this.#saveInBackground();
+			void this.#queueSave();
 		} else if (message.type === "floods") this.#setCondition(student, "flooding");
 		else if (isLinkEvent(message)) {
 			const isWithinLimit = this.#options.relay.handleEvent({ ...message, from: record.id });
@@ -254,14 +256,11 @@ export class Classroom {
 		await this.#queueSave();
 	}
 
-	/** Ignores errors: a folder that cannot be written to must not end the class. */
-	#saveInBackground(): void {
-		this.#queueSave().catch(() => {});
-	}
-
+	/** A failed save is harmless unless the caller awaits it: a folder that cannot be written to must not end the class. */
 	#queueSave(): Promise<void> {
-		this.#saveQueue = this.#saveQueue.catch(() => {}).then(() => this.#save());
-		return this.#saveQueue;
+		const saved = this.#saveQueue.then(() => this.#save());
+		this.#saveQueue = saved.catch(() => {});
+		return saved;
 	}
 
 	/** Writes the students' records as JSON, and their results as a CSV table for the teacher. */
@@ -276,6 +275,14 @@ export class Classroom {
 		const table = [["name", "node", "level passed", "levels passed at", "next rule", "primes found"], ...rows];
 		await writeAtomically(this.resultsFile, [table.map((row) => `${row.map(escapeCsv).join(",")}\r\n`).join("")]);
 	}
+}
+
+/** If a student's machine lost its network, the old connection may still look open here. The node that used it must end before it can start again. */
+async function closePreviousConnection(student: Student | undefined): Promise<void> {
+	student?.connection?.socket.destroy();
+	await student?.connection?.closed;
+	// Gives the cluster one turn of the event loop to notice that the node has ended.
+	await new Promise(setImmediate);
 }
 
 function sendTo({ connection }: Student, message: FromClass): void {

@@ -46,9 +46,8 @@ interface StudentOptions {
 export async function attendClass(options: StudentOptions): Promise<void> {
 	const { teacher, name, waitSeconds } = options;
 	let socket: Socket | null = await connectTo(teacher).catch(({ message }: Error) => {
-		throw new CommandError(
-			`no class answers at ${teacher.host}:${teacher.port} (${message}): ${CHECK_COMMAND}, and the network connection`,
-		);
+		const address = `${teacher.host}:${teacher.port}`;
+		throw new CommandError(`no class answers at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`);
 	});
 	const student = new Student(options);
 	onEndSignal(() => void student.exit());

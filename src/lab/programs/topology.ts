@@ -9,13 +9,13 @@ export function givenPeers(index: number, nodeCount: number, linksPerNode: numbe
 	// The last node closes the ring, which accounts for two links of each node. The remaining links are chords.
 	if (index === nodeCount - 1 && linksPerNode > 1) peers.add(0);
 	const chordCount = Math.min(linksPerNode - 2, Math.floor(nodeCount / 2) - 1);
-	// The first chord spans about 5/12 of the ring: with the 12 nodes of `npm start`, no other span gives shorter paths.
-	const firstSpan = 2 * Math.floor((nodeCount * 5) / 24) + 1;
+	// A chord's span is the distance of its ends along the ring. Even nodes count it forwards and odd nodes backwards. Spans are odd, so every chord joins
+	// an even and an odd node, and both choose each other. The first is about 5/12 of the ring, which gives the shortest paths for the 12 nodes of `npm start`.
+	const firstSpan = 2 * Math.floor((nodeCount * 5) / 12 / 2) + 1;
 	for (let chord = 0; chord < chordCount; chord++) {
-		// Spans are odd. Even nodes count forwards and odd nodes backwards, so the two ends of a chord choose each other.
 		const span = firstSpan - 2 * chord;
-		const partner = (index + (index % 2 === 0 ? span : -span) + 2 * nodeCount) % nodeCount;
-		if (partner < index) peers.add(partner);
+		const otherEnd = (index + (index % 2 === 0 ? span : -span) + 2 * nodeCount) % nodeCount;
+		if (otherEnd < index) peers.add(otherEnd);
 	}
 	return [...peers];
 }

@@ -1,6 +1,6 @@
 // The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte stream into messages, and survive invalid input.
-// Each exported function is one scenario ("trial") with its own copy of the node. ../checks.ts states the rule behind each check id, and ../trial.ts
-// has the harness. The arguments after an assertion's reason are the messages that the user sees if it fails.
+// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
+// in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
 import type { CheckId } from "../checks.ts";
 import { type Entry, explainInvalid, messageOf } from "../conversation.ts";
 import type { FakeLink, Fields } from "../fake-peer.ts";

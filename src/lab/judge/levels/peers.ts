@@ -1,7 +1,7 @@
 // The judge's test scenarios for levels 3, 5a and 5b: a user's node must ping its peers, evict silent ones, learn new ones, reconnect to lost ones, and cope
 // with duplicate links, links to itself and restarts. A "configured" peer is one that the node is given on its command line.
-// Each exported function is one scenario ("trial") with its own copy of the node. ../checks.ts states the rule behind each check id, and ../trial.ts
-// has the harness. The arguments after an assertion's reason are the messages that the user sees if it fails.
+// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
+// in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
 import { type Entry, messageOf, primeOf } from "../conversation.ts";
 import type { FakeLink, FakePeer } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
@@ -25,14 +25,14 @@ export async function pinging(trial: Trial): Promise<void> {
 		const first = await trial.eventually(() => link.received[0], RESPONSE_MS, "it connected and sent nothing", configured);
 		assert(messageOf(first)?.msg_type === "PING", "its first message is not a PING", first);
 	});
-	await trial.check("pong-nothing", () => assertUnanswered(trial, incoming.link, incoming.link.send("PONG"), "the node answered a PONG"));
+	await trial.check("pong-nothing", () => trial.assertUnanswered(incoming.link, "the node answered a PONG", incoming.link.send("PONG")));
 	await trial.check("binds", async () => {
 		const link = await trial.connect();
 		const otherId = trial.newId();
 		link.send("PING");
 		await trial.sync(link);
 		const ping = link.send("PING", { msg_forwarder: otherId, msg_originator: otherId });
-		await assertUnanswered(trial, link, ping, "the node answered a message with another forwarder");
+		await trial.assertUnanswered(link, "the node answered a message with another forwarder", ping);
 	});
 	await trial.check("pings-in-time", async () => {
 		const link = firstLinkTo(configured);
@@ -54,14 +54,6 @@ export async function pinging(trial: Trial): Promise<void> {
 	await trial.checkEventually("pings-who-dialled", isPinged, trial.msUntil(deadline) + pingEveryMs, notPinged, incoming);
 }
 
-/** Fails if the node answers the message that has just been sent. One PONG is expected, because sync() sends a PING of its own. */
-async function assertUnanswered(trial: Trial, link: FakeLink, sent: Entry, reason: string): Promise<void> {
-	const earlierPongs = link.messages("PONG").length;
-	await trial.sync(link);
-	const pongs = link.messages("PONG").slice(earlierPongs);
-	assert(pongs.length <= 1, reason, sent, pongs[0]);
-}
-
 /** A node must close a link on which nothing valid has arrived within this time. */
 const FIRST_MESSAGE_TIMEOUT_MS = 10_000;
 /** keepSending() sends this many messages per eviction timeout. */
@@ -69,23 +61,23 @@ const MESSAGES_PER_TIMEOUT = 4;
 /** The judge accepts an eviction slightly before the timeout, since its clock and the node's may differ. */
 const MIN_TIMEOUT_FACTOR = 0.97;
 
-/** A silent peer is evicted after the timeout and not before, while a peer that sends anything valid stays. All cases run at the same time. */
+/** A silent peer is evicted after the timeout and not before. A peer stays even if it sends only duplicates, or messages of an unknown type ("HOLIDAY"). */
 export async function evicting(trial: Trial): Promise<void> {
 	const { "ping-every": pingEveryMs, "stale-after": staleAfterMs, "evict-every": evictEveryMs } = trial.periods;
 	await trial.start();
 	const silent = await trial.join();
 	const unusedLink = await trial.connect();
-	const unknownSender = await trial.join();
+	const unknownTypeSender = await trial.join();
 	const duplicateSender = await trial.join();
 	const { link } = silent;
 	const lastMessage = link.send("PING");
-	for (const peer of [silent, unknownSender, duplicateSender]) peer.answersPings = false;
+	for (const peer of [silent, unknownTypeSender, duplicateSender]) peer.answersPings = false;
 	const duplicate = { msg_id: duplicateSender.nextMessageId++, data: 3 };
 	const evictedBy = lastMessage.at + trial.evictWithinMs;
 	const deadline = evictedBy + pingEveryMs * PERIOD_FACTOR.max;
 	const sending = inBackground(
 		keepSending(trial, deadline, () => {
-			unknownSender.link.send("HOLIDAY", { msg_id: undefined, msg_originator: undefined, ttl: undefined, data: undefined });
+			unknownTypeSender.link.send("HOLIDAY", { msg_id: undefined, msg_originator: undefined, ttl: undefined, data: undefined });
 			duplicateSender.link.send("PRIME", duplicate);
 		}),
 	);
@@ -93,7 +85,7 @@ export async function evicting(trial: Trial): Promise<void> {
 		await trial.poll(() => !link.isOpen, trial.msUntil(evictedBy));
 		const silenceMs = (link.closedAt ?? Number.POSITIVE_INFINITY) - lastMessage.at;
 		assert(silenceMs >= staleAfterMs * MIN_TIMEOUT_FACTOR, `the link was closed after ${seconds(silenceMs)} of silence`, lastMessage);
-		// With unusual periods, no PING may be due before the timeout.
+		// If the node is configured to ping rarely, the timeout may come before its next PING.
 		const wasPingDue = staleAfterMs >= 1.5 * pingEveryMs;
 		assert(!wasPingDue || link.messages("PING", lastMessage.at).length > 0, "the node stopped pinging it earlier", lastMessage);
 	});
@@ -114,7 +106,7 @@ export async function evicting(trial: Trial): Promise<void> {
 		const sent = peer.entries.filter(({ by }) => by === "judge");
 		assert(ping !== undefined, `peer ${peer.id} ${reason}`, ...sent.slice(-MESSAGES_PER_TIMEOUT));
 	};
-	await trial.check("unknown-counts", () => assertStillPinged(unknownSender));
+	await trial.check("unknown-counts", () => assertStillPinged(unknownTypeSender));
 	await trial.check("duplicate-counts", () => assertStillPinged(duplicateSender));
 	await sending;
 }

@@ -1,7 +1,7 @@
 // The judge's test scenarios about PRIME messages (levels 4, 6 and 7, and one check of level 5a): a user's node must forward them correctly, send its
 // largest prime to new peers, find primes itself, and verify those that others claim. The `data` of a PRIME is the exponent p of the prime 2^p - 1.
-// Each exported function is one scenario ("trial") with its own copy of the node. ../checks.ts states the rule behind each check id, and ../trial.ts
-// has the harness. The arguments after an assertion's reason are the messages that the user sees if it fails.
+// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
+// in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
 import { attempt } from "../../../common/attempt.ts";
 import { CATCH_UP_EVERY_MS, PRIME_TTL } from "../../../protocol/base/limits.ts";
 import type { PrimeMessage } from "../../../protocol/messages/kinds.ts";
@@ -11,21 +11,23 @@ import type { FakePeer, Fields } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, QUIET_MS, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
 
 /**
- * The ttl of the PRIMEs that the judge sends. With 1, a forwarded copy would have ttl 0, like the largest prime that a node sends to new peers. With more
- * than 2, gimps-node would cap the ttl of the copy, and so hide the mistake of a --respond function that does not decrement it.
+ * The ttl of the PRIMEs that the judge sends. It must be above 1, so that a forwarded copy differs from the largest prime that a node sends to new peers
+ * with ttl 0. It must not be above 2, because gimps-node lowers higher values itself, which would hide that a user's --respond function does not.
  */
 const TTL = 2;
+const NEW_PEER_INTERVAL_MS = 500;
 
 /** One peer passes on to the node a PRIME that a second peer has originated. The node must forward it to the two remaining peers only. */
 export async function gossiping(trial: Trial): Promise<void> {
 	await trial.start();
 	const [sender, receiver, secondReceiver, originator] = [await trial.join(), await trial.join(), await trial.join(), await trial.join()];
+	// "colour" is a field that the protocol does not know.
 	const fields = { msg_originator: originator.id, msg_id: 41, data: 61, ttl: TTL, colour: "blue" };
 	const sent = sender.link.send("PRIME", fields);
-	let copy: Entry | undefined;
 	await trial.check("forwards", async () => {
-		for (const peer of [receiver, secondReceiver]) copy = await waitForCopy(trial, peer, sent);
+		for (const peer of [receiver, secondReceiver]) await waitForCopy(trial, peer, sent);
 	});
+	const [copy] = copiesOf(sent, receiver);
 	await trial.check("forward-ttl", () => assertFields(copy, { ttl: TTL - 1 }, sent));
 	await trial.check("forward-forwarder", () => assertFields(copy, { msg_forwarder: trial.id }, sent));
 	await trial.check("forward-id", () => assertFields(copy, { msg_id: fields.msg_id }, sent));
@@ -49,32 +51,29 @@ export async function gossiping(trial: Trial): Promise<void> {
 		const msg_id = receiver.nextMessageId++;
 		const ping = link.send("PING", { msg_id });
 		await trial.sync(link);
-		const earlierPongs = link.messages("PONG").length;
-		const duplicate = link.send("PING", { msg_id });
-		await trial.sync(link);
-		const pongs = link.messages("PONG").slice(earlierPongs);
-		// One PONG is expected, because sync() sends a PING of its own.
-		assert(pongs.length <= 1, "both are answered", ping, duplicate, pongs[0]);
+		await trial.assertUnanswered(link, "both are answered", ping, link.send("PING", { msg_id }));
 	});
-	const msg_originator_addr = `127.0.0.1:${trial.newId()}`;
-	const maxId = Number.MAX_SAFE_INTEGER;
-	// These PRIMEs come from several peers, since a node may limit how many unverified claims it accepts from each.
-	const cases: readonly (readonly [CheckId, from: FakePeer, prime: Fields, expectedCopy: Fields | "none"])[] = [
-		["same-id", sender, { data: 89, msg_id: fields.msg_id }, {}],
-		["own-back", sender, { data: 107, msg_originator: trial.id, msg_id: 999_999_999 }, "none"],
-		["forward-large-id", sender, { data: 127, msg_originator: trial.newId(), msg_id: maxId }, { msg_id: maxId }],
-		["forward-address", secondReceiver, { data: 521, msg_originator_addr }, { msg_originator_addr }],
-		["ttl-one", secondReceiver, { data: 607, ttl: 1 }, { ttl: 0 }],
-		["forward-smaller", originator, { data: 17 }, {}],
-		["ttl-zero", sender, { data: 19, ttl: 0 }, "none"],
-	];
-	for (const [id, from, prime, expectedCopy] of cases)
-		await trial.check(id, async () => {
-			const entry = from.link.send("PRIME", { ttl: TTL, ...prime });
-			if (expectedCopy !== "none") return assertFields(await waitForCopy(trial, receiver, entry), expectedCopy, entry);
-			await trial.sync(from.link);
-			assertNoCopy(receiver, entry, "it is forwarded");
+	// Each remaining check sends one more PRIME. They come from several peers, since a node may limit how many unverified claims it accepts from each.
+	const checkForwarded = (id: CheckId, from: FakePeer, prime: Fields, expected: Fields = {}): Promise<void> =>
+		trial.check(id, async () => {
+			const original = from.link.send("PRIME", { ttl: TTL, ...prime });
+			assertFields(await waitForCopy(trial, receiver, original), expected, original);
 		});
+	const checkNotForwarded = (id: CheckId, prime: Fields): Promise<void> =>
+		trial.check(id, async () => {
+			const original = sender.link.send("PRIME", { ttl: TTL, ...prime });
+			await trial.sync(sender.link);
+			assertNoCopy(receiver, original, "it is forwarded");
+		});
+	const address = { msg_originator_addr: `127.0.0.1:${trial.newId()}` };
+	const largestId = { msg_id: Number.MAX_SAFE_INTEGER };
+	await checkForwarded("same-id", sender, { data: 89, msg_id: fields.msg_id });
+	await checkNotForwarded("own-back", { data: 107, msg_originator: trial.id, msg_id: 999_999_999 });
+	await checkForwarded("forward-large-id", sender, { data: 127, msg_originator: trial.newId(), ...largestId }, largestId);
+	await checkForwarded("forward-address", secondReceiver, { data: 521, ...address }, address);
+	await checkForwarded("ttl-one", secondReceiver, { data: 607, ttl: 1 }, { ttl: 0 });
+	await checkForwarded("forward-smaller", originator, { data: 17 });
+	await checkNotForwarded("ttl-zero", { data: 19, ttl: 0 });
 }
 
 /** Returns the copies of a PRIME that the node has forwarded to a peer. They are recognised by their exponent, since any other field may be wrong. */
@@ -121,24 +120,21 @@ function findPrime(peer: FakePeer, predicate: (prime: PrimeMessage) => boolean):
 	return peer.received.find((entry) => primeOf(entry) !== null && predicate(primeOf(entry)!));
 }
 
-/** How long waitForNewPeerToReceive() waits before the next peer joins. */
-const JOIN_INTERVAL_MS = 500;
-
-/** The judge learns a node's largest prime from what the node sends to new peers. This lets one peer after another join, until one receives a match. */
+/** A node reveals its largest prime by sending it to each new peer. So new peers keep joining until one receives a PRIME that satisfies the predicate. */
 function waitForNewPeerToReceive(trial: Trial, predicate: (prime: PrimeMessage) => boolean, withinMs: number): Promise<Entry | undefined> {
 	const newPeers: FakePeer[] = [];
 	return trial.poll(async () => {
 		newPeers.push(await trial.join());
-		return trial.poll(() => newPeers.flatMap((peer) => findPrime(peer, predicate) ?? [])[0], JOIN_INTERVAL_MS);
+		return trial.poll(() => newPeers.flatMap((peer) => findPrime(peer, predicate) ?? [])[0], NEW_PEER_INTERVAL_MS);
 	}, withinMs);
 }
 
-/** The judge announces the first of these primes. It moves on to the next only if the node's own search has already found a larger one. */
+/** Primes that the judge announces to make them the node's largest. It tries the next one only if the node's own search has already found a larger one. */
 const LARGEST_PRIME_EXPONENTS = [1_279, 2_281, 4_253] as const;
 /** How long the node may take to verify one of them. */
 const VERIFY_LARGEST_MS = 16_000;
 
-/** The initial sync: a new peer receives the node's largest prime, with the original finder as its originator. */
+/** A new peer receives the node's largest prime, with the original finder as its originator. */
 export async function handingOver(trial: Trial): Promise<void> {
 	await trial.start();
 	const sender = await trial.join();
@@ -146,7 +142,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 	let sent!: Entry;
 	let received: Entry | undefined;
 	for (const data of LARGEST_PRIME_EXPONENTS) {
-		sent = sender.link.send("PRIME", { data, ttl: TTL, msg_originator: originator, msg_id: 77 + data });
+		sent = sender.link.send("PRIME", { data, ttl: TTL, msg_originator: originator });
 		// The node must have read the PRIME before another peer joins, or it would forward an ordinary copy to that peer.
 		await trial.sync(sender.link);
 		received = await waitForNewPeerToReceive(trial, (prime) => prime.data >= data && !isOwnFind(prime), VERIFY_LARGEST_MS);
@@ -181,7 +177,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 		requireReceivedPrime();
 		const peer = trial.createPeer();
 		const link = await peer.dial(trial.id);
-		// The ttl is 0, or a node that wrongly forwards copies to their sender would fail this check as well.
+		// With ttl 0 nothing is forwarded, so a PRIME that comes back can only be the one that the node sends to new peers.
 		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
 		await trial.sync(link);
 		const copy = findPrime(peer, ({ data }) => data === original.data);
@@ -193,9 +189,10 @@ export async function handingOver(trial: Trial): Promise<void> {
 export async function catchingUp(trial: Trial): Promise<void> {
 	await trial.start();
 	const [sender, other] = [await trial.join(), await trial.join()];
-	const sent = sender.link.send("PRIME", { data: 1_279, ttl: 0 });
+	const [exponent] = LARGEST_PRIME_EXPONENTS;
+	const sent = sender.link.send("PRIME", { data: exponent, ttl: 0 });
 	// If the node finds a larger prime itself, it may send that one to either peer.
-	const isResent = (): boolean => [other, sender].some((peer) => findPrime(peer, ({ data, ttl }) => data >= 1_279 && ttl === 0));
+	const isResent = (): boolean => [other, sender].some((peer) => findPrime(peer, ({ data, ttl }) => data >= exponent && ttl === 0));
 	const reason = `peer ${other.id} received no prime within ${CATCH_UP_EVERY_MS / 1_000} s`;
 	await trial.checkEventually("catch-up", isResent, CATCH_UP_EVERY_MS + JITTER_MS + SLACK_MS, reason, sent);
 }
@@ -248,11 +245,11 @@ export async function finding(trial: Trial): Promise<void> {
 	});
 }
 
-/** Returns the node's announcements of its own finds, each once. PRIMEs for the exponent 2 do not count: some nodes introduce themselves with them. */
+/** Returns the node's announcements of new finds, each once. A PRIME with ttl 0 repeats an old find, and one for the exponent 2 only introduces the node. */
 function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
 	const own = peer.received.filter((entry) => primeOf(entry)?.msg_originator === trial.id && primeOf(entry)?.data !== 2);
-	const ids = own.map((entry) => primeOf(entry)!.msg_id);
-	return own.filter((entry, index) => ids.indexOf(ids[index]!) === index && primeOf(entry)!.ttl > 0);
+	const firstCopies = [...Map.groupBy(own, (entry) => primeOf(entry)!.msg_id).values()].map((copies) => copies[0]!);
+	return firstCopies.filter((entry) => primeOf(entry)!.ttl > 0);
 }
 
 /** Trial division refutes these claims: 2^23 - 1 has the factor 47, and 15 is not prime. */
@@ -304,19 +301,20 @@ export async function verifying(trial: Trial): Promise<void> {
 			const [lowId, highId] = [trial.newId(), trial.newId()];
 			const finders = isLowerFirst ? [lowId, highId] : [highId, lowId];
 			const claims = finders.map((msg_originator) => witness.link.send("PRIME", { data, ttl: 0, msg_originator }));
+			// The wait also ends if the node finds a larger prime itself, since the credit for this one is then no longer visible.
 			const received = await waitForNewPeerToReceive(trial, (prime) => prime.data > data || prime.msg_originator === lowId, TEST_MS);
-			const wrong = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
-			assert(received !== undefined, "the higher id is credited", ...claims, wrong);
-			// If the node found a larger prime itself, the credit is no longer visible. It still fails if it had credited the higher id for long enough.
-			const hadTimeToCorrect = wrong !== undefined && received.at - wrong.at > RESPONSE_MS;
-			assert(primeOf(received)!.data <= data || !hadTimeToCorrect, "the higher id is credited", ...claims, wrong);
+			const wrongCredit = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
+			assert(received !== undefined, "the higher id is credited", ...claims, wrongCredit);
+			if (primeOf(received)!.data <= data || wrongCredit === undefined) continue;
+			// The node credited the higher id, and then moved on. It passes only if it had no time to correct that.
+			assert(received.at - wrongCredit.at <= RESPONSE_MS, "the higher id is credited", ...claims, wrongCredit);
 		}
 	});
 }
 
 /** The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full test takes days at best. */
 const HUGE_EXPONENT = 136_279_841;
-/** A node that tests it with plain big integers is blocked within this time, since each of the first squarings takes three times as long as the last. */
+/** A node that tests it on its main thread stops answering within this time: the numbers grow, and each squaring takes three times as long as the last. */
 const BLOCKED_WITHIN_MS = 10_000;
 
 /** The node receives a claim that it cannot test in a reasonable time. */
