@@ -53,19 +53,19 @@ const CLOSE_BRACE = 125;
 
 // Hints for people who write a node of their own: the most common mistakes, for the log and the judge. They never change how a line is parsed.
 
-/** Patterns of invalid lines, the most likely first. */
+/** Patterns of invalid lines, the most likely first. The texts are public: they are the values of the log field `hint`. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
-	[/^[A-Z]+ \S+ HTTP\/\d/, "it speaks HTTP; this protocol is lines of JSON over plain TCP"],
-	[/^HTTP\/\d/, "it answers in HTTP; this protocol is lines of JSON over plain TCP"],
-	[/^\uFEFF/, "a byte-order mark precedes the JSON: write UTF-8 without it"],
+	[/^[A-Z]+ \S+ HTTP\/\d/, "it speaks HTTP; here a line of JSON goes over TCP"],
+	[/^HTTP\/\d/, "it answers in HTTP; here a line of JSON goes over TCP"],
+	[/^\uFEFF/, "a byte-order mark stands before the JSON: write UTF-8 without it"],
 	[/^\0?\{\0/, "it is UTF-16: write UTF-8"],
-	[/^[^\s{[]{1,4}\{ ?"/, "something precedes the JSON, perhaps its length: write only the text"],
-	[/^\{ ?'/, "single quotes: JSON needs double quotes"],
-	[/^ *\{ *$/, "the JSON spans several lines: a message is one line"],
+	[/^[^\s{[]{1,4}\{ ?"/, "something stands before the JSON, perhaps its length: write the bare text"],
+	[/^\{ ?'/, "single quotes: JSON has double ones"],
+	[/^ *\{ *$/, "the JSON goes over several lines: a message is one line"],
 	[/\} *\{/, "two messages on one line: each ends with a newline"],
-	[/\} *\\n/, "a backslash and an n instead of a newline: write the byte 10"],
-	[/^"\{/, "the JSON is encoded twice, as a string: encode it once"],
-	[/"msg_(id|forwarder|originator)": ?"\d+"/, "its numbers are strings: leave out their quotes"],
+	[/\} *\\n/, "a backslash and an n stand for the newline: write the byte 10"],
+	[/^"\{/, "the JSON is text within JSON: encode it once"],
+	[/"msg_(id|forwarder|originator)": ?"\d+"/, "its numbers are text: leave out their quotes"],
 ];
 const MAX_SEARCHED_LENGTH = 4_096;
 
