@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { keyOf, signature } from "../../simulation/crypto-twin.ts";
 import type { NodeInput } from "../../../src/protocol/events.ts";
+import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 import { Node } from "../../../src/protocol/node.ts";
@@ -87,4 +88,10 @@ it.for([
 	for (const party of parties) party.open(FALSE_LINK, "accepted");
 	greet(FALSE_LINK);
 	expect([one.linkTo(other.id), other.linkTo(one.id)]).toEqual([TRUE_LINK, TRUE_LINK]);
+});
+
+it("derives the same id from a key as released nodes do, including their rounding", () => {
+	// Bits 53 and 54 are set in both keys, and bit 1 only in the second.
+	expect(idOfKey("AAAAAAAAD".padEnd(43, "A"))).toBe(2 ** 52);
+	expect(idOfKey("gAAAAAAAD".padEnd(43, "A"))).toBe(2 ** 52 + 2 ** 51 + 1);
 });
