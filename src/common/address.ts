@@ -55,10 +55,7 @@ export function isLoopback(host: string): boolean {
 /** Metadata services of cloud providers, which give a machine its credentials. Those on link-local addresses are covered by isForbidden(). */
 const METADATA_HOSTS: ReadonlySet<string> = new Set(["fd00:ec2::254", "100.100.100.200", "168.63.129.16", "192.0.0.192"]);
 
-/**
- * Whether the host must never be dialled when a peer has supplied it. This holds for the unspecified address, multicast, broadcast,
- * link-local addresses, cloud metadata services, and IPv6 addresses that embed an IPv4 address (NAT64, 6to4, IPv4-compatible).
- */
+/** What no peer may make this node dial: unspecified, multicast, broadcast, link-local and metadata addresses, and IPv6 that embeds IPv4 (NAT64, 6to4). */
 function isForbidden(host: string): boolean {
 	if (METADATA_HOSTS.has(host)) return true;
 	const [, first, second] = /^(\d{1,3})\.(\d+)\.\d+\.\d+$/.exec(host) ?? [];
@@ -101,10 +98,9 @@ export function isName(host: string): boolean {
  */
 export function sourceOf(host: string): string {
 	if (!isIpv6(host) || /^f[cd]/.test(host) || isLinkLocal(host)) return host;
-	const [head = [], tail = []] = host
-		.split("%", 1)[0]!
-		.split("::")
-		.map((part) => part.match(/[^:]+/g) ?? []);
+	const unscoped = host.split("%", 1)[0]!;
+	// "::" stands for the groups of zeros between the head and the tail.
+	const [head = [], tail = []] = unscoped.split("::").map((part) => part.match(/[^:]+/g) ?? []);
 	const zeros = Array<string>(8 - head.length - tail.length).fill("0");
 	return `${[...head, ...zeros, ...tail].slice(0, 4).join(":")}::/64`;
 }

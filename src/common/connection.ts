@@ -18,5 +18,8 @@ export interface ConnectionInfo {
 	readonly isRelayed?: boolean | undefined;
 }
 
+/** A connection that has been admitted is a "link". Links are numbered from 1 up, and no number is reused. */
+export type LinkInfo = ConnectionInfo & { readonly link: number; readonly loopback: boolean };
+
 /** A reason to keep a connection when there are too many: it delivered something new and valid, or it answered a PING in afterMs. */
 export type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };

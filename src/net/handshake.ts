@@ -42,7 +42,7 @@ export const KEY_REASONS: ReadonlySet<string> = new Set([OTHER_KEY, PEER_HAS_NO_
 const REASONS: Readonly<Record<string, string>> = {
 	ERR_SSL_BINDER_DOES_NOT_VERIFY: OTHER_KEY,
 	ERR_SSL_TLSV1_ALERT_DECRYPT_ERROR: OTHER_KEY,
-	// The alert that Node 24 sends, as Node 24 and later versions name it.
+	// A peer on Node 24 answers a wrong key with this alert. Its code depends on the version of Node that receives it.
 	ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER: OTHER_KEY,
 	"ERR_SSL_SSL/TLS_ALERT_ILLEGAL_PARAMETER": OTHER_KEY,
 	ERR_SSL_WRONG_VERSION_NUMBER: PEER_HAS_NO_KEY,

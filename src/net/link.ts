@@ -2,7 +2,7 @@
 // transport.ts creates the links, and read-scheduler.ts decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
 // line once it has begun to close, and leaves no timer or socket behind.
 import type { Duplex } from "node:stream";
-import type { ConnectionInfo } from "../common/connection.ts";
+import type { ConnectionInfo, LinkInfo } from "../common/connection.ts";
 import { MAX_DISCARDED_BYTES, MAX_CHUNK_BYTES, type TransportLimits } from "./limits.ts";
 import { HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES, ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { SendQueue, type OutboundLine, type Traffic } from "./send-queue.ts";
@@ -12,16 +12,6 @@ import type { Reader, ReadScheduler } from "./read-scheduler.ts";
 /** What TCP, the DHT and WebSockets each provide for a link: a connected stream of newline-terminated lines, and what is known about the other end. */
 export interface Connection extends ConnectionInfo {
 	readonly stream: Duplex;
-}
-
-export interface LinkInfo extends ConnectionInfo {
-	/** The number of the link, from 1 up; never reused. */
-	readonly link: number;
-	readonly loopback: boolean;
-}
-
-interface LinkEvents extends LineSplitterSink {
-	closed(reason: string): void;
 }
 
 interface LinkDependencies {
@@ -47,7 +37,7 @@ export class Link implements Reader {
 	virtualTimeMs = 0;
 	heavyUntilMs = 0;
 
-	constructor(info: LinkInfo, socket: Duplex, dependencies: LinkDependencies, events: LinkEvents) {
+	constructor(info: LinkInfo, socket: Duplex, dependencies: LinkDependencies, events: LineSplitterSink & { closed(reason: string): void }) {
 		this.info = info;
 		this.#socket = socket;
 		this.#dependencies = dependencies;
@@ -102,7 +92,7 @@ export class Link implements Reader {
 	#feedSplitter(): boolean {
 		const chunk = this.#closeReason === undefined ? this.#readChunk() : null;
 		if (chunk === null) return false;
-		// A peer of a private network starts with a handshake if it dialled, and with a refusal if this node did.
+		// Recognise a peer that has a network key while this node has none: it starts with a TLS handshake if it dialled, and with a refusal if this node did.
 		const isFirstChunk = this.bytesRead === chunk.length;
 		if (isFirstChunk && (chunk[0] === HANDSHAKE_BYTE || KEY_REQUIRED_BYTES.equals(chunk))) {
 			if (chunk[0] === HANDSHAKE_BYTE) this.#socket.write(NO_KEY_BYTES);
@@ -113,10 +103,7 @@ export class Link implements Reader {
 		return true;
 	}
 
-	/**
-	 * Reads and discards what still arrives: closing a socket with unread bytes sends a TCP reset, and the peer would lose our last lines. A peer that
-	 * continues to send a lot is cut off.
-	 */
+	/** Discards what still arrives, up to a limit. Closing a socket with unread bytes would send a TCP reset, and the peer would lose our last lines. */
 	#discard(): void {
 		for (let chunk = this.#readChunk(); chunk !== null; chunk = this.#readChunk()) {
 			this.#discardedBytes += chunk.length;

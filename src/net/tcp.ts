@@ -17,7 +17,7 @@ export interface ConnectorDependencies {
 	readonly gate: ConnectionGate;
 	/** A connection is ready. If there is no slot for a link, its stream is destroyed. */
 	connected(connection: Connection): void;
-	/** A connection was refused. host is empty if the operating system could not accept it. */
+	/** A connection was refused because of a limit, a ban or the network key. host is empty if the operating system could not accept the connection. */
 	refused(host: string, reason: string): void;
 	dialFailed(address: string, reason: string): void;
 }

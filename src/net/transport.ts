@@ -3,13 +3,13 @@
 // Events are never emitted synchronously from a method, except from accept(). No line follows hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, isLoopback, keyIn, type Reach } from "../common/address.ts";
-import type { Credit } from "../common/connection.ts";
+import type { Credit, LinkInfo } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";
-import { type Connection, Link, type LinkInfo } from "./link.ts";
-import { Tcp } from "./tcp.ts";
+import { type Connection, Link } from "./link.ts";
+import { type ConnectorDependencies, Tcp } from "./tcp.ts";
 import type { NetworkKey } from "./network-key.ts";
 import { outboundLine, type Traffic } from "./send-queue.ts";
 import type { ByteFault } from "./line-splitter.ts";
@@ -21,14 +21,12 @@ interface TransportOptions extends Address {
 	readonly limits?: Partial<TransportLimits>;
 	/** The key of a private network: all traffic is encrypted, and a peer without the key is refused before a line is read. */
 	readonly networkKey?: NetworkKey | undefined;
-	/** Options of the DHT; undefined: do not use it. */
+	/** Options for finding and reaching nodes through the DHT (distributed hash table); undefined: do not use it. */
 	readonly swarm?: SwarmOptions | undefined;
 }
 
-interface TransportEvents {
+interface TransportEvents extends Pick<ConnectorDependencies, "dialFailed" | "refused"> {
 	opened(info: LinkInfo): void;
-	/** Called exactly once for each dial() that does not open a link. A dial() after stop() is ignored. */
-	dialFailed(address: string, reason: string): void;
 	/** One complete line without its end. The string may share the memory of the received chunk. */
 	line(link: number, line: string): void;
 	/** "line-too-long" ends the link; after "invalid-utf8" the next line follows. */
@@ -37,8 +35,6 @@ interface TransportEvents {
 	unfinished?(info: LinkInfo, rest: string): void;
 	/** Called exactly once for every opened link. */
 	closed(link: number, reason: string): void;
-	/** A connection was refused because of a limit, a ban or the network key. host is empty if the operating system could not accept the connection. */
-	refused(host: string, reason: string): void;
 }
 
 export class Transport {
@@ -76,7 +72,7 @@ export class Transport {
 		return this.#listening;
 	}
 
-	/** Connects to HOST:PORT, [IPV6]:PORT or a DHT address, and reports opened() or dialFailed(). See Tcp.dial() for learnedFrom. */
+	/** Connects to HOST:PORT, [IPV6]:PORT or a DHT address, and reports opened() or dialFailed(), except after stop(). See Tcp.dial() for learnedFrom. */
 	dial(address: string, learnedFrom: Reach | null = null): void {
 		if (this.#stopping !== undefined) return;
 		const isFull = this.#connectionCount >= this.#limits.linkLimit;
@@ -143,7 +139,7 @@ export class Transport {
 		return this.#stopping;
 	}
 
-	/** relayed: traffic between other nodes that this one has relayed. */
+	/** Traffic counters. `relayed` counts what this node has forwarded between other nodes as their relay. */
 	stats() {
 		return { ...this.#traffic, links: this.#links.size, relayed: this.#swarm?.relay?.stats ?? { pairs: 0, bytes: 0 } };
 	}

@@ -34,7 +34,7 @@ export function startNode(
 ) {
 	const core = createCore(options, dependencies);
 	const driver = new Driver(core, dependencies);
-	driver.feed({ type: "start", restored: restored });
+	driver.feed({ type: "start", restored });
 	if (records !== undefined) driver.feed({ type: "restored-records", records });
 	driver.feed({ type: "loaded" });
 	return { core, driver };

@@ -121,11 +121,10 @@ export class Driver {
 	}
 
 	#store(records: Records, isDurable: boolean): void {
-		const { storage } = this.#dependencies;
+		const { storage, clock, observer } = this.#dependencies;
 		if (storage === undefined) return;
 		const writing: PendingWrite = { type: "writing", isStored: false };
 		this.#queue.push(writing);
-		const { clock, observer } = this.#dependencies;
 		// A failed write is repeated until it succeeds.
 		const onDone: Done = (error) => {
 			if (error === null) {

@@ -15,30 +15,31 @@ interface CustomRespondDependencies extends Pick<Dependencies, "refutes">, Pick<
 }
 
 export function respondBy(respond: Respond, message: Message, dependencies: CustomRespondDependencies): void {
-	const { id, base, refutes, mayBeFromOriginator, toBase, perform } = dependencies;
+	const { id, base, refutes, toBase, perform } = dependencies;
 	const { peers, primes } = base;
-	const isPrime = message.msg_type === "PRIME";
 	const duplicate = base.hasSeen(message);
 	perform({ type: "message-received", message, duplicate });
-	if (isPrime && !duplicate && !primes.isVerified(message.data) && refutes(message.data)) return perform({ type: "refuted", message });
+	const isNewClaim = message.msg_type === "PRIME" && !duplicate && !primes.isVerified(message.data);
+	if (isNewClaim && refutes(message.data)) return perform({ type: "refuted", message });
 	const { exponent: biggest_prime, finder: biggest_prime_sender } = primes.largest;
 	const state = { id, peers: [...peers.keys()], biggest_prime, biggest_prime_sender, msg_id: base.messageId };
 	for (const action of respond({ ...state, hasSeen: (other) => base.hasSeen(other) }, message)) {
 		if (action.do === "remember") base.remember(message);
-		// A function that does not detect duplicates may "hear" this node itself, when one of its own PRIMEs comes back.
-		else if (action.do === "hear" && action.peer !== id) {
-			const { peer } = action;
-			const isOriginatorAdded = isPrime && peer === message.msg_originator && mayBeFromOriginator(message) && peers.hasRoomFor(peer, false);
-			if (isOriginatorAdded || peer === message.msg_forwarder) toBase({ type: "alive", peer });
-			if (isOriginatorAdded) perform({ type: "learned", message });
-		} else if (action.do === "send") {
+		else if (action.do === "hear") markSeen(action.peer, message, dependencies);
+		else if (action.do === "send") {
 			// A message that the function created gets the next msg_id. One of this node's own PRIMEs that came back and is forwarded keeps its msg_id.
 			const isNew = action.message.msg_originator === id && message.msg_originator !== id;
 			perform({ type: "send", to: action.to, message: isNew ? { ...action.message, msg_id: base.messageId++ } : action.message });
-		} else if (action.do === "believe") {
-			// The exponent and the finder are taken from the action, even if they differ from the message.
-			toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
-		}
+		} else toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
 	}
 	base.noteLargest(message);
+}
+
+/** The action "hear": marks the forwarder or the originator as alive. An originator is skipped if it is this node, is forged, or finds the peer list full. */
+function markSeen(peer: number, message: Message, { id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies): void {
+	if (peer === id) return;
+	const isOriginator = message.msg_type === "PRIME" && peer === message.msg_originator;
+	const isLearned = isOriginator && mayBeFromOriginator(message) && base.peers.hasRoomFor(peer, false);
+	if (isLearned || peer === message.msg_forwarder) toBase({ type: "alive", peer });
+	if (isLearned) perform({ type: "learned", message });
 }

@@ -1,7 +1,7 @@
 // The interface of Node (node.ts), the protocol half of a gimps-node: its options, dependencies, inputs and outputs, and the events that it reports. It builds
 // on the interface of the base protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
 import type { Reach } from "../common/address.ts";
-import type { ConnectionInfo, Credit } from "../common/connection.ts";
+import type { Credit, LinkInfo } from "../common/connection.ts";
 import type { SharedPayload } from "../search/payloads.ts";
 import type { Respond } from "./respond.ts";
 import type * as Base from "./base/events.ts";
@@ -38,10 +38,7 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
 /** How a link reaches the other node: directly, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */
 export type LinkPath = "tcp" | "punched" | "relayed";
 
-export interface LinkOpened extends ConnectionInfo {
-	readonly link: number;
-	readonly loopback: boolean;
-}
+export type LinkOpened = LinkInfo;
 
 export interface RestoredNode {
 	readonly primes: readonly Base.AcceptedPrime[];
@@ -86,10 +83,7 @@ export type NodeOutput =
 	| { readonly type: "check"; readonly exponent: number }
 	/** Queue the message on each of the links; ignore links that are closed. Messages on one link keep their order. */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
-	/**
-	 * Connect to HOST:PORT, or to dht:KEY over the DHT. Answered by "opened" or "dial-failed". learnedFrom: where the peer that supplied the address is; null
-	 * for a configured address. A host name must not resolve to anything closer than that peer, such as loopback for a peer on the internet.
-	 */
+	/** Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the peer that supplied the address is, if one did. */
 	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
 	/** The peer has sent a valid message: allow long lines on the link, and stop counting it as silent. */
 	| { readonly type: "trust"; readonly link: number }

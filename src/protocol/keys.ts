@@ -16,10 +16,11 @@ interface Verification {
 }
 
 export class Keys {
+	/** Replaces the base protocol's rules, which trust the ids in a message. */
 	readonly rules: Rules;
 	/** By peer id: the key that the peer has proved or has signed a PRIME with. node.ts removes a peer when it is evicted. */
 	readonly peerKeys = new Map<number, string>();
-	/** By key: its highest PRIME, if that may be the largest prime. Evidence that this key was the finder may still arrive. */
+	/** By key: the highest PRIME that it has signed. These are the candidates for the credit if evidence of who found the largest prime arrives later. */
 	readonly #highestSigned = new Map<string, PrimeMessage>();
 	readonly #pending = new Map<number, Verification>();
 	#lastRequestId = 0;
@@ -27,11 +28,11 @@ export class Keys {
 
 	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
+		// Who is credited with a prime: a signed PRIME beats an unsigned one, then more evidence from the search wins, and then the lower id.
 		const scoreOf = (message: PrimeMessage): number => (isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0);
 		this.#emit = emit;
 		this.rules = {
-			// More evidence that the key found the prime wins, and any signature wins over none. Among equals, the lower id wins.
-			takesPrecedence: (a, b) => (scoreOf(a) - scoreOf(b) || b.msg_originator - a.msg_originator) > 0,
+			takesPrecedence: (a, b) => (scoreOf(a) === scoreOf(b) ? a.msg_originator < b.msg_originator : scoreOf(a) > scoreOf(b)),
 			// A signed message is remembered by its key, so that an unsigned forgery with the same ids cannot make it look like a duplicate.
 			originatorOf: (message) => (message.msg_type === "PRIME" && isSigned(message) ? message.msg_originator_key : message.msg_originator),
 			mayBeFromOriginator: (message: PrimeMessage) => {

@@ -1,5 +1,5 @@
 // The limits and intervals of the layers around the base protocol, each with the reason for its value. Those of the base protocol itself are in
-// base/limits.ts, and those for dialling are in links/address-book.ts. A "link" is one connection to a peer.
+// base/limits.ts, and those for dialling are in links/*-addresses.ts. A "link" is one connection to a peer.
 import type { Rate } from "../common/token-bucket.ts";
 import { PRIME_TTL } from "./base/limits.ts";
 
@@ -21,10 +21,7 @@ export const MAX_INTRODUCTIONS = 16;
 
 /** How many links this node opens to learned addresses. With those that others open it has 16 on average, which reach a thousand nodes in three hops. */
 export const DIALLED_LINKS = 8;
-/**
- * Below the minimum number of links over the DHT, a node dials more. At the maximum, a new link replaces an old one. Six random links per node keep a network
- * of a million nodes connected, and more only cost pings.
- */
+/** The minimum and maximum of links over the DHT (distributed hash table). Even six random links per node would keep a million nodes connected. */
 export const DHT_LINKS = { least: 8, most: 16 } as const;
 /** The same for a metered connection (--quiet): just enough to survive the loss of one link. */
 export const QUIET_DHT_LINKS = { least: 2, most: 3 } as const;

@@ -1,16 +1,13 @@
-// The protocol half of a gimps-node, as a state machine without I/O: handle(now, input) returns the outputs to perform (events.ts). It wraps the base protocol
-// (PING, PONG and PRIME) in layers that protect it, and routes messages between them. A received message passes through these in turn:
+// The protocol half of a gimps-node (the other half is the search), as a state machine without I/O: handle(now, input) returns the outputs to perform, and
+// events.ts describes both. It wraps the base protocol (PING, PONG and PRIME) in layers, and this file only routes between them:
 //
-//   links/       which node a link (connection) belongs to, rate limits and penalties; also which links to keep and whom to dial
-//   keys.ts      verifies the signature of a PRIME
-//   base/        the base protocol: peers, gossip, primes
+//   links/       on the way in: binds each link (connection) to the id of its peer, and applies rate limits and penalties; also chooses whom to dial
+//   keys.ts      on the way in: has the signature of a PRIME verified
+//   base/        the base protocol: the peer list, gossip, the largest prime and its finder
+//   claims.ts    on the way out: queues the "claims" that the base protocol wants checked, which are primes that peers announced
+//   outbox.ts    on the way out: sends each peer what it understands, and introduces peers to each other
 //
-// The outputs of the base protocol come back to #handleBaseOutput(), which passes most of them to these:
-//
-//   claims.ts    queues "claims", announced primes that this node has not verified yet, and chooses which to test
-//   outbox.ts    sends each peer what it understands, and introduces peers to each other
-//
-// Messages of the shared search bypass the base protocol and leave as "shared-message" outputs, for src/search.
+// The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol, and leave as "shared-message" outputs for src/search.
 import { SHARED_VERSION, versionOf } from "../search/payloads.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
 import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Verdict } from "./base/events.ts";
@@ -23,7 +20,7 @@ import { Keys } from "./keys.ts";
 import { TEST_BROADCAST_RATE } from "./limits.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { Links, peersAssumedAlive } from "./links/links.ts";
-import { type AnyMessage, isSigned, type PrimeMessage, sharedTypeOf } from "./messages/kinds.ts";
+import { type AnyMessage, isSharedType, isSigned, type PrimeMessage } from "./messages/kinds.ts";
 import type { Received } from "./messages/parse.ts";
 import { Outbox } from "./outbox.ts";
 
@@ -35,7 +32,7 @@ export class Node {
 	readonly #dependencies: NodeDependencies;
 	readonly #keys: Keys;
 	readonly #outbox: Outbox;
-	/** The link whose message is being processed. Replies are sent on it, and it is penalised if the message is bad. */
+	/** The base protocol knows peers but not links. While it handles a message, this is the link that gets the replies and any penalty. */
 	#replyLink: PeerLink | null = null;
 	#testBroadcastLimit: TokenBucket | null = null;
 	/** Results of tests and verifications that arrived while the node was asleep (paused by its user). */
@@ -61,7 +58,7 @@ export class Node {
 	}
 
 	#emit(output: NodeOutput): void {
-		if (this.#outputs.length === 0) this.#outputs = [output];
+		if (this.#outputs === NO_OUTPUTS) this.#outputs = [output];
 		else this.#outputs.push(output);
 	}
 
@@ -127,23 +124,23 @@ export class Node {
 
 	#onReceived(now: number, link: PeerLink, received: Received): void {
 		if (received.kind === "fault") return this.#onInvalidLine(now, link, received);
-		const wasUnbound = link.peer === null;
-		if (!this.links.acceptSender(now, link, received)) return;
+		const message = received.kind === "message" ? received.message : null;
+		const sender = received.kind === "message" ? received.message.msg_forwarder : received.forwarder;
+		const isFirst = link.peer === null;
+		if (!this.links.acceptSender(now, link, sender, message)) return;
 		if (received.kind === "message") this.#onMessage(now, link, received.message);
 		else {
-			const { forwarder: peer, type: msg_type } = received;
-			this.#toBase(now, { type: "alive", peer });
-			this.#emit(event("unknown-type", { peer, msg_type }));
+			this.#toBase(now, { type: "alive", peer: sender });
+			this.#emit(event("unknown-type", { peer: sender, msg_type: received.type }));
 		}
-		if (wasUnbound) this.#greet(now, link, received.kind === "message" ? received.message : null);
+		if (isFirst) this.#greet(now, link, message);
 	}
 
-	/** Penalises the link, unless the line is a shared-search message from a peer with a newer version. That is treated like a message of unknown type. */
+	/** An invalid line is penalised, with one exception: a newer version may have changed a message of the shared search. That counts as an unknown type. */
 	#onInvalidLine(now: number, link: PeerLink, { fault, unread }: Extract<Received, { readonly kind: "fault" }>): void {
-		const isFromNewerPeer = unread?.forwarder === link.peer && (link.version ?? 0) > SHARED_VERSION;
-		const sharedType = isFromNewerPeer ? sharedTypeOf(unread.type) : undefined;
-		if (sharedType === undefined) return this.links.penalise(now, link, fault);
-		if (this.links.withinRate(now, link, sharedType)) this.#onReceived(now, link, { kind: "unknown", ...unread! });
+		const isPeerNewer = (link.version ?? 0) > SHARED_VERSION;
+		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type)) return this.links.penalise(now, link, fault);
+		if (this.links.withinRate(now, link, unread.type)) this.#onReceived(now, link, { kind: "unknown", ...unread });
 	}
 
 	#onMessage(now: number, link: PeerLink, message: AnyMessage): void {
@@ -157,9 +154,7 @@ export class Node {
 		if (this.links.withinRate(now, link, msg_type)) this.#emit({ type: "shared-message", from: link.recipient, message });
 	}
 
-	// Received PRIMEs
-
-	/** A plain duplicate is cheap, so it skips the checks. Any other PRIME is rate-limited, and a signed one waits until its signature is verified. */
+	/** A duplicate that changes nothing is cheap, so it skips the checks. Other PRIMEs are rate-limited, and signed ones wait for their verification. */
 	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
 		if (this.base.hasSeen(message) && !this.claims.wouldChangeLargest(message)) return this.#respond(now, link, message);
 		if (!this.links.withinRate(now, link, "PRIME")) return;
@@ -168,11 +163,11 @@ export class Node {
 		this.#keys.verifyPrime(link, message);
 	}
 
+	/** The signature was either that of a PRIME, or (prime is null) the one by which the peer proves its key. */
 	#onSignatureVerified(now: number, id: number, isValid: boolean): void {
 		const request = this.#keys.takePending(id);
 		if (request?.link.isOpen !== true) return;
 		const { link, prime } = request;
-		// Without a PRIME, the signature was the peer's proof of its key.
 		if (prime === null) return isValid ? this.#onKeyProved(now, link) : this.links.penalise(now, link, { code: "bad-proof" });
 		// A peer without a key may forward signatures that it cannot check, so it gets no penalty points.
 		if (!isValid) return this.links.penalise(now, link, { code: link.provedKey === null ? "relayed-bad-signature" : "bad-signature" });
@@ -181,10 +176,20 @@ export class Node {
 	}
 
 	#onKeyProved(now: number, link: PeerLink): void {
-		const wasUnbound = link.peer === null;
+		const isFirst = link.peer === null;
 		this.links.onKeyProved(now, link);
-		if (wasUnbound) this.#greet(now, link, null);
+		if (isFirst) this.#greet(now, link, null);
 		else this.#outbox.resendSigned(link);
+	}
+
+	/** Welcomes the peer on a new link: sends it the largest prime and introduces the other peers. first: the peer's first message. */
+	#greet(now: number, link: PeerLink, first: AnyMessage | null): void {
+		if (!link.isOpen) return;
+		this.#replyLink = link;
+		this.#toBase(now, { type: "linked", peer: link.peer! });
+		this.#replyLink = null;
+		this.#outbox.greet(link, first);
+		this.#emit({ type: "linked", partner: link.recipient });
 	}
 
 	/** Hands a PING, PONG or PRIME to the base protocol, or to the user's own respond function. */
@@ -194,7 +199,7 @@ export class Node {
 		if (respond === undefined) this.#toBase(now, { type: "message", message });
 		else {
 			const toBase = (input: BaseInput): void => this.#toBase(now, input);
-			// "message-received" bypasses #handleBaseOutput(), which may accept a duplicate's prime. Here that is up to the user's function.
+			// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only the user's function may accept primes.
 			const perform = (output: BaseOutput): void =>
 				output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
 			respondBy(respond, message, { id: this.#options.id, base: this.base, refutes, ...this.#keys.rules, toBase, perform });
@@ -217,7 +222,7 @@ export class Node {
 			case "message-received": {
 				const { message, duplicate } = output;
 				this.#emit(output);
-				// The base protocol ignores duplicates, but a signed copy, for example, can still change the finder.
+				// The base protocol ignores duplicates, but one can still change the largest prime or its finder, for example if only this copy is signed.
 				if (duplicate && message.msg_type === "PRIME" && this.claims.wouldChangeLargest(message))
 					this.#toBase(now, { type: "claim", claim: message });
 				return;
@@ -228,7 +233,10 @@ export class Node {
 				return;
 			}
 			case "learned":
-				return this.#onPeerLearned(now, link!, output.message);
+				// The originator of a PRIME has become a peer: remember its key, its address, and the message that will introduce it to others.
+				if (isSigned(output.message)) this.#keys.peerKeys.set(output.message.msg_originator, output.message.msg_originator_key);
+				this.#outbox.rememberIntroduction(output.message);
+				return this.links.addressBook.addOriginator(now, link!, output.message);
 			case "refuted": {
 				const { data: exponent, msg_originator, msg_forwarder } = output.message;
 				const code = msg_originator === msg_forwarder ? "false-claim" : "relayed-false-claim";
@@ -239,17 +247,21 @@ export class Node {
 				return;
 			case "runs":
 				if (output.routine === "evict") this.links.evict(now);
-				if (output.routine !== "catchUp") return;
-				// Evidence for another finder may have arrived meanwhile. Repeating the verdict makes the base protocol compare the finders again.
-				for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent))
-					this.#toBase(now, { type: "verdict", claim, verdict: "known" });
-				return this.#outbox.introduceNewPeers(now);
+				else if (output.routine === "catchUp") this.#catchUp(now);
+				return;
 			case "event":
 				this.#emit(output);
 				return this.#onBaseEvent(now, output);
 			default:
 				this.#emit(output);
 		}
+	}
+
+	/** Runs every 30 s. The search may have new evidence of who found the largest prime, so the base protocol compares its signed announcements again. */
+	#catchUp(now: number): void {
+		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent))
+			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
+		this.#outbox.introduceNewPeers(now);
 	}
 
 	/** Keeps the other layers in step with what the base protocol reports. */
@@ -263,16 +275,10 @@ export class Node {
 			this.#outbox.introductions.delete(peer);
 			this.links.close(now, this.links.to(peer), "stale");
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
+			// The link that delivered this news is less likely to be closed when there are too many.
 			const forwarder = this.links.to(output.facts.forwarder);
 			if (forwarder !== undefined) this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
 		}
-	}
-
-	/** The originator of this PRIME has become a peer: store its key, the message that introduces it to others, and its address. */
-	#onPeerLearned(now: number, link: PeerLink, message: PrimeMessage): void {
-		if (isSigned(message)) this.#keys.peerKeys.set(message.msg_originator, message.msg_originator_key);
-		this.#outbox.rememberIntroduction(message);
-		this.links.learnAddress(now, link, message);
 	}
 
 	// Claims and finds
@@ -296,39 +302,32 @@ export class Node {
 		}
 	}
 
-	/**
-	 * The search has found a prime. If a peer had announced it, that claim is confirmed; otherwise this node is the finder and announces it. The base protocol
-	 * handles only the simple case, an unannounced find of the next prime. The others (the shared search finds primes out of order) reach it as a verdict.
-	 */
+	/** The search has found a prime. If a peer had announced it, this confirms that claim. Otherwise this node is the finder, and announces it. */
 	#onFound(now: number, exponent: number, isOutOfOrder: boolean): void {
 		const { primes, peers } = this.base;
-		const claim = this.claims.decide(exponent)?.message ?? primes.creditedMessage(exponent);
-		if (claim === undefined && !isOutOfOrder) return this.#toBase(now, { type: "found", exponent });
 		const { primeTtl, timing } = this.#options;
-		// As after any find, the search pauses until the generate routine runs again.
+		const claim = this.#takeClaim(exponent);
+		if (claim === undefined && !isOutOfOrder) return this.#toBase(now, { type: "found", exponent });
+		// The base protocol expects only finds of the next prime that nobody has announced. For any other find, do what it would do: pause the search, accept
+		// the prime, and announce it if it is new.
 		if (!primes.isVerified(exponent) && timing.generateEveryMs > 0) this.#toBase(now, { type: "search-ended" });
 		const message = claim ?? this.base.createPrime(primeTtl, exponent);
 		this.#toBase(now, { type: "verdict", claim: message, verdict: "prime" });
 		if (claim === undefined) this.#outbox.send(now, peers.linked(), message);
 	}
 
+	/** Returns the PRIME that announced this exponent, if any, and removes it from the queue of claims. */
+	#takeClaim(exponent: number): PrimeMessage | undefined {
+		return this.claims.decide(exponent)?.message ?? this.base.primes.creditedMessage(exponent);
+	}
+
 	/** The shared search has confirmed a prime that another node published in its results. There may be no PRIME message that names the finder. */
 	#onConfirmed(now: number, exponent: number): void {
-		const claim = this.claims.decide(exponent)?.message ?? this.base.primes.creditedMessage(exponent);
+		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
 		this.base.primes.markVerified(exponent, true);
 		this.base.primes.reported.add(exponent);
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));
-	}
-
-	/** A link has just been bound to its peer: sends it the largest prime and the introductions, and notifies the search. first: the peer's first message. */
-	#greet(now: number, link: PeerLink, first: AnyMessage | null): void {
-		if (!link.isOpen) return;
-		this.#replyLink = link;
-		this.#toBase(now, { type: "linked", peer: link.peer! });
-		this.#replyLink = null;
-		this.#outbox.greet(link, first);
-		this.#emit({ type: "linked", partner: link.recipient });
 	}
 
 	/** Starts a test broadcast with the prime that every node knows from the start, so that it changes nothing. Too many are dropped. */
@@ -340,12 +339,10 @@ export class Node {
 		this.#outbox.send(now, this.base.peers.linked(), message);
 	}
 
-	// Start and reset
-
-	/** Restores a prime that was accepted before a restart. It is not verified or announced again. */
+	/** Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was not stored, a substitute names the finder. */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
 		const substitute = { msg_type: "PRIME", msg_id: 0, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent } as const;
-		// The outputs are discarded, and the time -Infinity marks the find as long past.
+		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the find as long past.
 		this.base.handle(-Infinity, { type: "verdict", claim: message ?? substitute, verdict: isTested ? "prime" : "known" });
 	}
 

@@ -6,7 +6,7 @@ import { expect } from "vitest";
 import { formatAddress } from "../../src/common/address.ts";
 import type { TransportLimits } from "../../src/net/limits.ts";
 import type { NetworkKey } from "../../src/net/network-key.ts";
-import type { LinkInfo } from "../../src/net/link.ts";
+import type { LinkInfo } from "../../src/common/connection.ts";
 import { Transport } from "../../src/net/transport.ts";
 
 export class Station {

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { READ_AHEAD_BYTES } from "../../src/net/limits.ts";
-import type { LinkInfo } from "../../src/net/link.ts";
+import type { LinkInfo } from "../../src/common/connection.ts";
 import { Transport } from "../../src/net/transport.ts";
 import { ended, PlainPeer, plainSocket, Stations } from "./station.ts";
 

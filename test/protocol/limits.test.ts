@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import * as base from "../../src/protocol/base/limits.ts";
 import * as layers from "../../src/protocol/limits.ts";
-import * as dialling from "../../src/protocol/links/address-book.ts";
+import * as dialling from "../../src/protocol/links/tcp-addresses.ts";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import * as transport from "../../src/net/limits.ts";
 

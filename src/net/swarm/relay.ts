@@ -115,7 +115,7 @@ export class Relay {
 
 	/** Drops the oldest client if there is no room for another pair. */
 	#makeRoom(now: number): void {
-		if (this.#clients.size < this.#limits.clients - 1 || now - this.#evictedAtMs < EVICTION_INTERVAL_MS) return;
+		if (this.#clients.size + 2 <= this.#limits.clients || now - this.#evictedAtMs < EVICTION_INTERVAL_MS) return;
 		this.#evictedAtMs = now;
 		this.#clients.keys().next().value?.destroy();
 	}

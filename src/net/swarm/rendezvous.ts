@@ -92,7 +92,7 @@ export class Rendezvous {
 		const query = this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
-		this.#relays = dht.randomized ? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map(decodeKey) : [];
+		this.#relays = dht.randomized ? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url")) : [];
 		if (dht.remoteAddress() !== null) await this.#options.relay?.announce(dht);
 		return query.successes === 0 ? null : keys.filter((key) => key !== keyPair.publicKey.toString("base64url"));
 	}
@@ -101,15 +101,13 @@ export class Rendezvous {
 		return this.#relays.length > 0;
 	}
 
-	/**
-	 * Connects to a node by its key, directly or, if canRelay is true and isRelayed is set, through a relay. Returns undefined before the first restart().
-	 * onUnpunchable is called if the node exists but both ends are behind a symmetric NAT.
-	 */
+	/** Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the node exists, but only a relay can reach it. */
 	connect(key: string, isRelayed: boolean, onUnpunchable: () => void): SecretStream | undefined {
+		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, both ends are behind a symmetric NAT.
 		let isPunching = false;
 		const direct = { holepunch: () => (isPunching = true) };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
-		const stream = this.#dht?.connect(decodeKey(key), isRelayed ? relayed : direct);
+		const stream = this.#dht?.connect(Buffer.from(key, "base64url"), isRelayed ? relayed : direct);
 		stream?.on("error", ({ code }: NodeJS.ErrnoException) => {
 			if (code === "HOLEPUNCH_ABORTED" && !isPunching) onUnpunchable();
 		});
@@ -141,10 +139,6 @@ async function keysFoundBy(query: Query): Promise<string[]> {
 	}
 	clearTimeout(timer);
 	return [...keys];
-}
-
-function decodeKey(key: string): Buffer {
-	return Buffer.from(key, "base64url");
 }
 
 /** The version of the protocol. Nodes with incompatible versions do not find each other. */

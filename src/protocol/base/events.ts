@@ -25,10 +25,7 @@ export interface Dependencies {
 	readonly rules: Rules;
 }
 
-/**
- * Identity rules. In the base protocol a node is identified by its id alone, without authentication. The key layer (../keys.ts) overrides this with
- * signature checks.
- */
+/** Who a message is from. BASE_RULES simply trust the ids in it, and ../keys.ts replaces them with rules that use signatures. */
 export interface Rules {
 	/** Two nodes announced the same prime: whether the originator of `a` is credited rather than that of `b`. */
 	readonly takesPrecedence: (a: Prime, b: Prime) => boolean;
@@ -36,7 +33,7 @@ export interface Rules {
 	readonly originatorOf: (message: Message) => Originator;
 	/** Returns false if the message is known to impersonate its originator. */
 	readonly mayBeFromOriginator: (message: Prime) => boolean;
-	/** Completes one of this node's own PRIMEs. */
+	/** Adds the address and the signature, if there are any, to one of this node's own PRIMEs. */
 	readonly addOptionalFields: (message: Prime) => Prime;
 }
 

@@ -37,7 +37,7 @@ export class BaseNode {
 
 	/** When the caller must send the next "timer" input. */
 	timerAt(): number {
-		return this.awake ? this.routines.nextAt() : Infinity;
+		return this.awake ? this.routines.nextAt : Infinity;
 	}
 
 	#dispatch(now: number, input: Input): void {
@@ -195,7 +195,7 @@ export class BaseNode {
 	}
 
 	#emit(output: Output): void {
-		if (this.#outputs.length === 0) this.#outputs = [output];
+		if (this.#outputs === NO_OUTPUTS) this.#outputs = [output];
 		else this.#outputs.push(output);
 	}
 

@@ -57,7 +57,6 @@ export class Primes {
 		this.#verified.set(exponent, isTested || this.#verified.get(exponent) === true);
 	}
 
-	/** The message whose originator is credited with the prime. */
 	creditedMessage(exponent: number): Prime | undefined {
 		return this.#credits.get(exponent)?.message;
 	}

@@ -1,4 +1,4 @@
-// The schedule of a node's periodic routines. It sets no timers: node.ts asks nextAt() when to wake up, and due() which routines to run.
+// The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and asks due() which routines to run.
 import { CATCH_UP_EVERY_MS, EVICT_EVERY_MS, GENERATE_EVERY_MS, PING_EVERY_MS, STALE_AFTER_MS, START_JITTER_MS } from "./limits.ts";
 
 export const TIMING = {
@@ -21,7 +21,7 @@ export class Routines {
 	readonly #random: () => number;
 	/** When each routine runs next. Empty before the start. */
 	readonly #dueAt = new Map<Routine, number>();
-	#nextAt = Infinity;
+	nextAt = Infinity;
 
 	constructor(timing: Timing, random: () => number) {
 		this.#intervalMs = {
@@ -37,12 +37,12 @@ export class Routines {
 	start(now: number): void {
 		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][])
 			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));
-		this.#nextAt = Math.min(...this.#dueAt.values());
+		this.nextAt = Math.min(...this.#dueAt.values());
 	}
 
 	/** Returns the routines that are due and how late each is, and schedules their next runs. Missed runs are skipped. */
 	due(now: number): { readonly routine: Routine; readonly lateMs: number }[] {
-		if (now < this.#nextAt) return [];
+		if (now < this.nextAt) return [];
 		const due = [];
 		for (const [routine, dueAt] of this.#dueAt) {
 			if (now < dueAt) continue;
@@ -51,15 +51,11 @@ export class Routines {
 			this.#dueAt.set(routine, dueAt + intervalMs * (Math.floor(lateMs / intervalMs) + 1));
 			due.push({ routine, lateMs });
 		}
-		this.#nextAt = Math.min(...this.#dueAt.values());
+		this.nextAt = Math.min(...this.#dueAt.values());
 		return due;
 	}
 
 	at(routine: Routine): number {
 		return this.#dueAt.get(routine) ?? Infinity;
-	}
-
-	nextAt(): number {
-		return this.#nextAt;
 	}
 }

@@ -33,7 +33,7 @@ export class DuplicateLinks {
 		if (oldStandby !== null) this.#close(now, oldStandby, "third link");
 	}
 
-	/** A message on the active link shows that the standby is not needed. Unless that is a contender, only the lower id closes it, so that one link survives. */
+	/** The active link works, so its standby is closed. After simultaneous dials only the lower id closes it, or each end might close a different link. */
 	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
 		if (standby === null) return;
@@ -65,7 +65,7 @@ export class DuplicateLinks {
 		if (active !== link && active.provedKey === null) this.#activate(link, active);
 	}
 
-	/** In each pair that has outlasted the timeout, closes the link that lacks the other's proof, or else a link that was challenged and stayed silent. */
+	/** Once a pair's time is up: if only one link has proved a key, closes the other. If the active link has a contender and stayed silent, closes it. */
 	closeExpired(now: number): void {
 		for (const active of this.active.values()) {
 			const { standby } = active;

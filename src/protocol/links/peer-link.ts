@@ -15,7 +15,7 @@ export class PeerLink extends Liveness {
 	/** The id of the node at the other end; null until its first valid message. */
 	peer: number | null = null;
 	isOpen = true;
-	/** The version in which the peer writes messages of the shared search; null until its first HAVE. */
+	/** The peer's version of the messages for sharing the search; null until it announces one in its first HAVE message. */
 	version: number | null = null;
 	/** A second link to the same peer, which is used only for replies while this link is open. See duplicate-links.ts. */
 	standby: PeerLink | null = null;

@@ -63,14 +63,14 @@ export type IdentityPayload =
 
 export type IdentityMessage = Envelope & IdentityPayload;
 
-// The messages of the shared search. A node sends them only to peers that have sent a HAVE, and so take part in the search. src/search reads their data.
+// The messages by which nodes share the search; src/search reads their data. A LEASE says who tests which exponents, a HAVE lists the results that the sender
+// has, a WANT requests some, a RESULT delivers them, and a PIECE requests or carries a part of a proof file. Only peers that have sent a HAVE get the others.
 
 /** In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without the list, as version 1 expects. */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 
-/** Returns the type if it belongs to the shared search, otherwise undefined. */
-export function sharedTypeOf(msg_type: string): SharedMessage["msg_type"] | undefined {
-	return (["LEASE", "HAVE", "WANT", "RESULT", "PIECE"] as const).find((type) => type === msg_type);
+export function isSharedType(msg_type: string): msg_type is SharedMessage["msg_type"] {
+	return ["LEASE", "HAVE", "WANT", "RESULT", "PIECE"].includes(msg_type);
 }
 
 /** The ttl that nodes of version 1 expect in a LEASE. */
@@ -94,7 +94,7 @@ export function splitForVersion1(message: SharedMessage): SharedMessage[] {
 	}
 }
 
-/** The object to send as JSON. */
+/** Returns the object to send as JSON. It differs from the message only for a LEASE or WANT in version 1. */
 export function wireForm(message: AnyMessage): object {
 	if (!("version" in message)) return message;
 	const { version: _version, ...rest } = message;

@@ -69,8 +69,6 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 ];
 const MAX_SEARCHED_LENGTH = 4_096;
 
-const NO_NEWLINE = "no newline at the end of its message: a message is a line, and ends with \\n";
-
 /** The likely mistake in an invalid line; undefined if none is recognized. */
 export function mistakeIn(line: string): string | undefined {
 	const text = line.slice(0, MAX_SEARCHED_LENGTH);
@@ -80,5 +78,5 @@ export function mistakeIn(line: string): string | undefined {
 /** The likely mistake of a peer that sent this text and disconnected without a newline; undefined if the text merely seems to be cut off. */
 export function mistakeInRest(rest: string): string | undefined {
 	const isCompleteJson = /^[^{]{0,4}\{.*\}\s*$/s.test(rest);
-	return isCompleteJson ? (mistakeIn(rest) ?? NO_NEWLINE) : undefined;
+	return isCompleteJson ? (mistakeIn(rest) ?? "no newline at the end of its message: a message is a line, and ends with \\n") : undefined;
 }

@@ -39,6 +39,7 @@ function readPrimeMessage(wire: Wire): PrimeMessage | BadField {
 	return isSignature(msg_originator_sig) ? { ...message, msg_originator_key, msg_originator_sig } : "msg_originator_sig";
 }
 
+/** A challenge has the same format as a key: 32 bytes in base64url. */
 function readKey(data: unknown) {
 	const { key, challenge } = fieldsOf(data);
 	return isKey(key) && isKey(challenge) ? { key, challenge } : undefined;

@@ -13,9 +13,9 @@ describe("the routines", () => {
 		await fc.assert(
 			fc.property(fc.double({ min: 0, max: 0.999_999, noNaN: true }), (random) => {
 				const routines = new Routines(TIMING, () => random);
-				expect(routines.nextAt()).toBe(Number.POSITIVE_INFINITY);
+				expect(routines.nextAt).toBe(Number.POSITIVE_INFINITY);
 				routines.start(1_000);
-				expect(routines.nextAt()).toBeLessThan(1_000 + START_JITTER_MS);
+				expect(routines.nextAt).toBeLessThan(1_000 + START_JITTER_MS);
 				expect(routinesDue(routines, 1_000 + START_JITTER_MS)).toEqual([...NAMES]);
 			}),
 		);
@@ -37,8 +37,8 @@ describe("the routines", () => {
 					now += pass;
 					routines.due(now);
 					expect(routines.due(now)).toEqual([]);
-					expect(routines.nextAt()).toBeGreaterThan(now);
-					expect(routines.nextAt() - now).toBeLessThanOrEqual(TIMING.evictEveryMs);
+					expect(routines.nextAt).toBeGreaterThan(now);
+					expect(routines.nextAt - now).toBeLessThanOrEqual(TIMING.evictEveryMs);
 				}
 			}),
 		);

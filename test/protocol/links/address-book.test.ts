@@ -2,17 +2,15 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../../../src/protocol/limits.ts";
+import { AddressBook } from "../../../src/protocol/links/address-book.ts";
+import { DHT_ROTATION_INTERVAL_MS, MAX_DHT_CANDIDATES, MAX_PARALLEL_DHT_DIALS } from "../../../src/protocol/links/dht-addresses.ts";
 import {
-	AddressBook,
-	DHT_ROTATION_INTERVAL_MS,
 	GIVE_UP_MS,
-	MAX_DHT_CANDIDATES,
 	MAX_FAILURES,
 	MAX_LEARNED_ADDRESSES,
-	MAX_PARALLEL_DHT_DIALS,
 	MAX_UNPROVEN_DIALS_PER_MINUTE,
 	REDIAL_CAP,
-} from "../../../src/protocol/links/address-book.ts";
+} from "../../../src/protocol/links/tcp-addresses.ts";
 import { Chance } from "../../../src/simulation/random.ts";
 
 const MINUTE_MS = 60_000;
@@ -36,8 +34,8 @@ function failUntil(tried: AddressBook, address: string, from: number, until: num
 describe("the address book", () => {
 	it("dials a configured address forever, at least every 30 s", () => {
 		const configured = book();
-		configured.addConfigured(0, "a:1");
-		configured.addConfigured(5, "a:1");
+		configured.tcp.addConfigured(0, "a:1");
+		configured.tcp.addConfigured(5, "a:1");
 		const dials = failUntil(configured, "a:1", 0, 7_200_000);
 		expect(dials.length).toBeGreaterThan(230);
 		for (const [index, at] of dials.entries()) if (index > 0) expect(at - dials[index - 1]!).toBeLessThanOrEqual(REDIAL_CAP.maxMs + 2);
@@ -47,13 +45,13 @@ describe("the address book", () => {
 		const full = book(0.5, 2);
 		const linked = new Set<string>();
 		const moves: number[] = [];
-		full.addConfigured(0, "node:0");
-		for (let id = 1; id < 8; id++) full.addLearned(0, `node:${id}`, { id, wasLinked: false, learnedFrom: "private" });
+		full.tcp.addConfigured(0, "node:0");
+		for (let id = 1; id < 8; id++) full.tcp.addLearned(0, `node:${id}`, { id, wasLinked: false, learnedFrom: "private" });
 		for (let now = 0; now < 600_000; now = Math.max(now + 1, full.nextDueAt)) {
 			for (const address of full.due(now, (id) => linked.has(`node:${id}`))) {
-				full.onOpened(now, address);
+				full.tcp.onOpened(now, address);
 				linked.add(address);
-				const left = full.onAnswered(address, Number(address.slice(5)));
+				const left = full.tcp.onAnswered(address, Number(address.slice(5)));
 				if (left === null) continue;
 				moves.push(now);
 				linked.delete(left);
@@ -70,22 +68,22 @@ describe("the address book", () => {
 
 	it("gives up a learned address after some failures, until it is named again or ten minutes have passed", () => {
 		const learned = book();
-		learned.addLearned(0, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+		learned.tcp.addLearned(0, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
 		expect(failUntil(learned, "a:1", 0, GIVE_UP_MS - 1)).toHaveLength(MAX_FAILURES);
 		const now = 300_000;
-		learned.addLearned(now, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+		learned.tcp.addLearned(now, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
 		expect(learned.nextDueAt).toBe(now);
 		expect(learned.due(now, nobody)).toEqual(["a:1"]);
 		learned.lost(now, "a:1");
 		for (let failure = 1; failure < MAX_FAILURES; failure++) learned.lost(now, "a:1");
 		// Being named a hundred times has the same effect as once.
-		for (let sign = 0; sign < 100; sign++) learned.addLearned(now + sign, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+		for (let sign = 0; sign < 100; sign++) learned.tcp.addLearned(now + sign, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
 		expect(learned.nextDueAt).toBe(now + REDIAL_CAP.maxMs);
 	});
 
 	it("dials a node that was connected before for ten minutes, less and less often, and then only rarely", () => {
 		const known = book();
-		known.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
+		known.tcp.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
 		const dials = failUntil(known, "a:1", 0, 3 * GIVE_UP_MS);
 		const early = dials.filter((at) => at < GIVE_UP_MS);
 		expect(early.length).toBeGreaterThan(30);
@@ -94,21 +92,21 @@ describe("the address book", () => {
 
 	it("counts the absence of a node from the end of a link that lasted", () => {
 		const stable = book();
-		stable.addConfigured(0, "a:1");
+		stable.tcp.addConfigured(0, "a:1");
 		stable.due(0, nobody);
-		stable.onOpened(10, "a:1");
-		stable.onAnswered("a:1", 7);
+		stable.tcp.onOpened(10, "a:1");
+		stable.tcp.onAnswered("a:1", 7);
 		stable.lost(1_000_000, "a:1");
 		expect(stable.nextDueAt).toBeLessThanOrEqual(1_001_000);
 		stable.due(1_001_000, nobody);
-		stable.onOpened(1_001_000, "a:1");
+		stable.tcp.onOpened(1_001_000, "a:1");
 		stable.lost(1_001_001, "a:1");
 		expect(stable.nextDueAt).toBeLessThanOrEqual(1_002_001);
 	});
 
 	it("counts the absence of a node from the latest link, whichever end dialled it", () => {
 		const dialled = book();
-		dialled.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
+		dialled.tcp.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
 		for (let now = 0; now <= 3_600_000; now += 1_000) expect(dialled.due(now, (id) => id === 7)).toEqual([]);
 		expect(dialled.due(3_601_000, nobody)).toEqual(["a:1"]);
 		dialled.lost(3_601_000, "a:1");
@@ -117,11 +115,11 @@ describe("the address book", () => {
 
 	it("dials one address of a node at a time", () => {
 		const twoNames = book();
-		twoNames.addConfigured(0, "a:1");
-		twoNames.addConfigured(0, "b:1");
+		twoNames.tcp.addConfigured(0, "a:1");
+		twoNames.tcp.addConfigured(0, "b:1");
 		expect(twoNames.due(0, nobody)).toEqual(["a:1", "b:1"]);
-		twoNames.onAnswered("a:1", 7);
-		twoNames.onAnswered("b:1", 7);
+		twoNames.tcp.onAnswered("a:1", 7);
+		twoNames.tcp.onAnswered("b:1", 7);
 		twoNames.lost(1, "a:1");
 		twoNames.lost(1, "b:1");
 		expect(twoNames.due(2_000, nobody)).toHaveLength(1);
@@ -130,13 +128,13 @@ describe("the address book", () => {
 
 	it("limits how many unknown addresses it dials per minute, and always dials configured ones first", () => {
 		const crowded = book();
-		for (let port = 1; port <= 100; port++) crowded.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
-		for (let port = 1; port <= 40; port++) crowded.addConfigured(0, `b:${port}`);
+		for (let port = 1; port <= 100; port++) crowded.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 40; port++) crowded.tcp.addConfigured(0, `b:${port}`);
 		const dialled = crowded.due(0, nobody);
 		expect(dialled.slice(0, 40)).toEqual(Array.from({ length: 40 }, (_, index) => `b:${index + 1}`));
 		expect(dialled).toHaveLength(40);
 		const unknown = book();
-		for (let port = 1; port <= 100; port++) unknown.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 100; port++) unknown.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		let tried = unknown.due(0, nobody);
 		expect(tried).toHaveLength(DIALLED_LINKS);
 		let dials = tried.length;
@@ -152,7 +150,7 @@ describe("the address book", () => {
 
 	it("keeps the requested number of links to learned addresses", () => {
 		const few = book(0.999, 2);
-		for (let port = 1; port <= 5; port++) few.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++) few.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		const dialled = few.due(0, nobody);
 		expect(dialled).toHaveLength(2);
 		expect(few.due(5_000, nobody)).toEqual([]);
@@ -162,9 +160,9 @@ describe("the address book", () => {
 
 	it("dials learned addresses while the configured one fails", () => {
 		const lonely = new AddressBook({ links: 1 }, { random: () => 0 });
-		lonely.addConfigured(0, "127.0.0.1:1");
+		lonely.tcp.addConfigured(0, "127.0.0.1:1");
 		expect(lonely.due(0, () => false)).toEqual(["127.0.0.1:1"]);
-		lonely.addLearned(1, "127.0.0.1:2", { id: 2, wasLinked: false, learnedFrom: "loopback" });
+		lonely.tcp.addLearned(1, "127.0.0.1:2", { id: 2, wasLinked: false, learnedFrom: "loopback" });
 		expect(lonely.due(1, () => false)).toEqual([]);
 		lonely.lost(2, "127.0.0.1:1");
 		expect(lonely.due(2_000, () => false)).toEqual(["127.0.0.1:1"]);
@@ -173,59 +171,59 @@ describe("the address book", () => {
 
 	it("dials a learned address if the node should not dial any, but is alone", () => {
 		const patient = book(0.999, 0);
-		for (let port = 1; port <= 5; port++) patient.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++) patient.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		expect(patient.due(0, (id) => id === 3)).toEqual([]);
 		expect(patient.due(1_000, nobody)).toHaveLength(1);
 	});
 
 	it("keeps addresses that have answered when it is full, and accepts no new ones while all are in use", () => {
 		const full = book();
-		full.addLearned(0, "good:1", { id: 1, wasLinked: false, learnedFrom: "public" });
+		full.tcp.addLearned(0, "good:1", { id: 1, wasLinked: false, learnedFrom: "public" });
 		full.due(0, nobody);
-		full.onOpened(0, "good:1");
-		full.onAnswered("good:1", 1);
+		full.tcp.onOpened(0, "good:1");
+		full.tcp.onAnswered("good:1", 1);
 		full.lost(1, "good:1");
 		for (let port = 1; port <= MAX_LEARNED_ADDRESSES + 50; port++)
-			full.addLearned(2, `bad:${port}`, { id: 1_000 + port, wasLinked: false, learnedFrom: "public" });
-		expect(full.size).toBe(MAX_LEARNED_ADDRESSES);
-		full.onAnswered("good:1", 2);
+			full.tcp.addLearned(2, `bad:${port}`, { id: 1_000 + port, wasLinked: false, learnedFrom: "public" });
+		expect(full.tcp.entries.size).toBe(MAX_LEARNED_ADDRESSES);
+		full.tcp.onAnswered("good:1", 2);
 		expect(full.due(100_000, (id) => id !== 2)).toEqual(["good:1"]);
 		const busy = book();
 		for (let port = 1; port <= MAX_LEARNED_ADDRESSES; port++) {
-			busy.addLearned(port * 60_000, `a:${port}`, { id: port, wasLinked: true, learnedFrom: "public" });
-			for (const address of busy.due(port * 60_000, nobody)) busy.onOpened(0, address);
+			busy.tcp.addLearned(port * 60_000, `a:${port}`, { id: port, wasLinked: true, learnedFrom: "public" });
+			for (const address of busy.due(port * 60_000, nobody)) busy.tcp.onOpened(0, address);
 		}
-		for (let port = 1; port <= MAX_LEARNED_ADDRESSES; port++) busy.onOpened(0, `a:${port}`);
-		busy.addLearned(1e9, "late:1", { id: 9_999, wasLinked: false, learnedFrom: "public" });
-		expect(busy.size).toBe(MAX_LEARNED_ADDRESSES);
+		for (let port = 1; port <= MAX_LEARNED_ADDRESSES; port++) busy.tcp.onOpened(0, `a:${port}`);
+		busy.tcp.addLearned(1e9, "late:1", { id: 9_999, wasLinked: false, learnedFrom: "public" });
+		expect(busy.tcp.entries.size).toBe(MAX_LEARNED_ADDRESSES);
 		expect(busy.nextDueAt).toBe(Number.POSITIVE_INFINITY);
 	});
 
 	it("trusts the node that answered about its id, not another node", () => {
 		const named = book();
-		named.addConfigured(0, "a:1");
-		named.addLearned(0, "a:1", { id: 9, wasLinked: false, learnedFrom: "public" });
-		named.onAnswered("a:1", 7);
-		named.addLearned(0, "a:1", { id: 9, wasLinked: false, learnedFrom: "public" });
+		named.tcp.addConfigured(0, "a:1");
+		named.tcp.addLearned(0, "a:1", { id: 9, wasLinked: false, learnedFrom: "public" });
+		named.tcp.onAnswered("a:1", 7);
+		named.tcp.addLearned(0, "a:1", { id: 9, wasLinked: false, learnedFrom: "public" });
 		expect(named.due(0, (id) => id === 7)).toEqual([]);
 	});
 
 	it("ignores unknown addresses, and can forget known ones", () => {
 		const empty = book();
-		empty.onOpened(0, "a:1");
-		empty.onAnswered("a:1", 7);
+		empty.tcp.onOpened(0, "a:1");
+		empty.tcp.onAnswered("a:1", 7);
 		empty.lost(0, "a:1");
-		expect(empty.size).toBe(0);
-		empty.addConfigured(0, "a:1");
-		empty.addConfigured(0, "b:1");
-		empty.remove("b:1");
+		expect(empty.tcp.entries.size).toBe(0);
+		empty.tcp.addConfigured(0, "a:1");
+		empty.tcp.addLearned(0, "b:1", { id: 2, wasLinked: false, learnedFrom: "public" });
+		empty.tcp.giveUp(0, "b:1");
 		expect(empty.due(0, nobody)).toEqual(["a:1"]);
-		empty.addLearned(0, "c:1", { id: 3, wasLinked: false, learnedFrom: "public" });
-		empty.clear();
-		expect(empty.size).toBe(1);
+		empty.tcp.addLearned(0, "c:1", { id: 3, wasLinked: false, learnedFrom: "public" });
+		empty.tcp.clear();
+		expect(empty.tcp.entries.size).toBe(1);
 		empty.lost(0, "a:1");
-		empty.clear();
-		expect(empty.size).toBe(0);
+		empty.tcp.clear();
+		expect(empty.tcp.entries.size).toBe(0);
 	});
 
 	it("never returns a due time that has already passed", async () => {
@@ -237,14 +235,14 @@ describe("the address book", () => {
 		await fc.assert(
 			fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
 				const tried = book();
-				tried.addConfigured(0, "a:0");
+				tried.tcp.addConfigured(0, "a:0");
 				let now = 0;
 				for (const { port, kind, pass } of acts) {
 					now += pass;
 					const address = `a:${port}`;
-					if (kind === "learn") tried.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
-					else if (kind === "opened") tried.onOpened(now, address);
-					else if (kind === "answered") tried.onAnswered(address, port);
+					if (kind === "learn") tried.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
+					else if (kind === "opened") tried.tcp.onOpened(now, address);
+					else if (kind === "answered") tried.tcp.onAnswered(address, port);
 					else if (kind === "lost") tried.lost(now, pass % 2 === 0 ? address : inDht(port));
 					else if (kind === "found") tried.found(now, [inDht(port)], pass % 2 === 0);
 					else if (kind === "linked") tried.linkedInDht(now, inDht(port));
@@ -285,7 +283,7 @@ function linkUntil(joined: AddressBook, end: number): { readonly links: Set<stri
 describe("the address book of a node on the DHT", () => {
 	it("dials a few nodes at a time until there are enough links, besides those over TCP", () => {
 		const joined = book(0.5, 2);
-		for (let port = 1; port <= 5; port++) joined.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++) joined.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		joined.found(0, nodesInDht(30), true);
 		const first = joined.due(0, nobody);
 		expect(first).toHaveLength(2 + MAX_PARALLEL_DHT_DIALS);
@@ -373,7 +371,7 @@ describe("the address book of a node on the DHT", () => {
 	it("remembers only the nodes that were found last", () => {
 		const joined = book();
 		for (let node = 0; node < 1_000; node++) joined.found(0, [inDht(node)], false);
-		expect(joined.size).toBe(MAX_DHT_CANDIDATES);
+		expect(joined.dht.entries.size).toBe(MAX_DHT_CANDIDATES);
 		expect(joined.due(0, nobody).every((address) => address >= inDht(1_000 - MAX_DHT_CANDIDATES))).toBe(true);
 	});
 });
