@@ -1,10 +1,11 @@
-// The interface between a kernel, the generated SIMD code that squares a number modulo 2^p - 1, and its host (../transform/): the functions that a
-// kernel exports, the fields (global variables) that the host sets, and the layout of the tables that the host fills. Addresses are in bytes.
+// The interface between a kernel, the generated SIMD code (WebAssembly or x86-64) that squares a number modulo 2^p - 1, and its host (../transform/):
+// the functions that a kernel exports, the fields (global variables) that the host sets, and the layout of the tables that the host fills.
 //
 // A kernel squares with a weighted FFT (docs/ARITHMETIC.md). The number is cut into N words, and each even word forms a complex number, a point, with
 // the next odd one. The points are stored as a matrix of vectors. One squaring goes through it twice: the row pass completes the FFT of each row,
 // squares it and transforms it back; the column pass completes the inverse FFT, carries from word to word, and begins the next FFT.
 //
+//   weight      Words have one of two sizes. Each word is multiplied by a weight between 1 and 2 that makes up for this (../transform/weights.ts).
 //   L           lanes: the doubles in a vector. A complex vector has L real parts, followed by L imaginary parts.
 //   R, CL       the numbers of rows and columns of the matrix of complex vectors
 //   W, group    The column pass works on a group of W neighbouring columns at a time.
@@ -16,7 +17,7 @@
 //   special     One or two special rows are their own mirrors. All other rows form pairs.
 import type { Variant } from "./variants.ts";
 
-/** The fields, each with its description. The kernel's code calls them g_main, g_pitch and so on. isAddress() relies on the words "address of". */
+/** The fields, each with its description. The kernel calls them g_main, g_pitch and so on. Addresses are in bytes; isAddress() relies on "address of". */
 export const FIELDS = {
 	main: "address of the matrix with the residue; between two iterations its columns are transformed and its rows are not",
 	pitch: "bytes from one row of a matrix to the next",
@@ -129,7 +130,10 @@ export const CONSTANTS = {
 	length: 202,
 } as const;
 
-/** Offsets in the record that says where a Lucas-Lehmer step subtracts 2. The host writes exponent and shift; the kernel updates shift and the rest. */
+/**
+ * Offsets in the record for the "- 2" of a Lucas-Lehmer step. The host writes the exponent, and the shift by which the residue is rotated. In each step
+ * the kernel updates the shift, and writes where the bit with the value 2 is: from its group down to whether its word is odd, and the bit in the word.
+ */
 export const SUBTRACTION = {
 	exponent: 0,
 	shift: 4,
@@ -165,7 +169,7 @@ export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } a
  */
 export const FLAG_BYTES = 4;
 
-/** With fewer than 8 lanes, a flag byte is an index into flagTables(). It is stored times this, because x86 can scale an index by 8 at most. */
+/** With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this, because x86 can scale an index by 8 at most. */
 export const FLAG_STEP = 8;
 
 /** Number of columns in the narrowest groups. Machine code prefetches this many columns ahead. */

@@ -10,7 +10,7 @@ export const WIDE_POINT_COUNTS = [9, 21] as const;
 /** Values of F. A transform without an odd stage has F = 1. */
 export const ODD_RADICES = [3, 5, 7] as const;
 
-/** The shortest supported length for a polynomial with this many coefficients: a power of 4, possibly times an odd radix. */
+/** Products of polynomials use an FFT with the same stages. Returns its shortest length for this many coefficients: a power of 4, possibly times F. */
 export function polynomialLength(coefficients: number): number {
 	const lengths = [1, ...ODD_RADICES].map((radix) => {
 		let length: number = radix;
@@ -30,14 +30,14 @@ export function binOrder(points: number): number[] {
 }
 
 /**
- * The odd stage splits the part of the data that belongs to a bin with the twiddles w, w^2 ..., where w can be any F-th root of exp(2 pi i bin / T).
- * Returns k for w = exp(2 pi i k / (T F)). This is k = bin, except that the real root -1 is chosen for -1.
+ * After the first stage, a bin is a polynomial modulo y^n - zeta, with zeta = exp(2 pi i bin / T). The odd stage splits it with the twiddles w, w^2 ...,
+ * where w can be any F-th root of zeta. Returns k for the chosen w = exp(2 pi i k / (T F)). This is k = bin, except for zeta = -1, which gets w = -1.
  */
 export function oddRoot(bin: number, points: number, oddRadix: number): number {
 	return 2 * bin === points ? (points * oddRadix) / 2 : bin;
 }
 
-/** After both stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i k / (T F)), where k is element i of the result. */
+/** After both stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i k / (T F)), and this returns each chunk's k. */
 export function chunkOrder(points: number, oddRadix: number): number[] {
 	const children = oddRadix === 1 ? [0] : binOrder(oddRadix);
 	return binOrder(points).flatMap((bin) =>

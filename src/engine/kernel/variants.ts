@@ -75,5 +75,5 @@ export const FACTOR_NUMBERS = {
 	length: 384,
 } as const;
 
-/** Bits in a word of a candidate: in machine code, and in WebAssembly if the candidate has two words or only one. */
+/** Bits per word of a candidate. native: in machine code. double and singleDouble: in WebAssembly, for candidates of two words and of one word. */
 export const FACTOR_WORD_BITS = { native: 52, double: 48, singleDouble: 51 } as const;

@@ -18,7 +18,6 @@ declare namespace WebAssembly {
 	const Module: new (bytes: Uint8Array) => Module;
 	class Instance {
 		constructor(module: Module, imports: Readonly<Record<string, Readonly<Record<string, unknown>>>>);
-		readonly exports: Exports;
+		readonly exports: Readonly<Record<string, unknown>>;
 	}
-	type Exports = Readonly<Record<string, unknown>>;
 }

@@ -1,21 +1,9 @@
 // Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the matrices with the residues, the tables, and each
 // thread's work areas. All addresses are in bytes, and data that different threads write lies on different cache lines. Most names here are those of the
 // kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
-import {
-	columnWeightDoubles,
-	CONSTANTS,
-	CONSTANTS_END,
-	type FieldValues,
-	FLAG_BYTES,
-	flagTables,
-	SUBTRACTION,
-	laneRootVectors,
-	longestWithTabledWeights,
-	MAX_RAISE_BITS,
-	POLYNOMIAL,
-	POLYNOMIAL_CACHE_BYTES,
-	COUNTERS,
-} from "../kernel/kernel.ts";
+import { CONSTANTS_END, COUNTERS, MAX_RAISE_BITS, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES, SUBTRACTION } from "../kernel/kernel.ts";
+import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, flagTables, laneRootVectors, longestWithTabledWeights } from "../kernel/kernel.ts";
+import type { FieldValues } from "../kernel/kernel.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
 /** A cache line has 64 bytes, or 128 in Apple's processors. */
@@ -24,6 +12,7 @@ const DOUBLE_BYTES = 8;
 
 /** Unused bytes after each row. Without them, the vectors of a column would all compete for the same few cache sets. */
 const ROW_PADDING_BYTES = 128;
+/** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
 /** Size of the record that describes a product of two slots: a product of polynomials with one coefficient. */
@@ -35,7 +24,7 @@ const SEGMENTS_PER_THREAD = 4;
 export interface LayoutOptions {
 	readonly shape: Shape;
 	readonly threads: number;
-	/** Number of residues that can be stored in addition to the current one. Default: 0. */
+	/** Number of slots, each of which can store a residue in addition to the current one. Default: 0. */
 	readonly slots?: number;
 	/** Number of coefficients of the longest polynomials that are multiplied. Default: 0. */
 	readonly coefficients?: number;
@@ -51,18 +40,18 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		end += Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
 		return start;
 	};
-	const rowBytes = shape.columns * 2 * shape.lanes * DOUBLE_BYTES;
-	const matrixBytes = shape.rows * rowBytes;
-	const pitch = rowBytes + (matrixBytes > MAX_UNPADDED_BYTES ? ROW_PADDING_BYTES : 0);
+	const vectorBytes = shape.lanes * DOUBLE_BYTES;
+	const complexBytes = 2 * vectorBytes;
+	const rowBytes = shape.columns * complexBytes;
+	const pitch = rowBytes + (shape.rows * rowBytes > MAX_UNPADDED_BYTES ? ROW_PADDING_BYTES : 0);
 	const slotBytes = Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
-	const nodeBytes = 4 * 2 * shape.lanes * DOUBLE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	/**
-	 * convolve() needs at least four nodes (16 complex vectors) for each coefficient. For the special rows it needs two whole rows for each coefficient, and
-	 * four more. Thread 0 does those of all long polynomials; the other threads only those of products of two slots, which have one coefficient.
+	 * The kernel's convolve() needs at least 16 complex vectors for each coefficient. For the special rows, which it processes whole, it needs two rows for
+	 * each coefficient, and four more. Only thread 0 does this for long polynomials; the others do it for products of two slots, which have one coefficient.
 	 */
 	const polynomialAreaBytes = (thread: number): number =>
-		Math.max(POLYNOMIAL_CACHE_BYTES, 4 * coefficients * nodeBytes, (2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes);
+		Math.max(POLYNOMIAL_CACHE_BYTES, 16 * coefficients * complexBytes, (2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes);
 	// The parts are placed in this order.
 	return {
 		pitch,
@@ -70,7 +59,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		main: allocate(slotBytes),
 		multiplier: allocate(slotBytes),
 		slots: allocate(slots * slotBytes),
-		carries: allocate((segments + 1) * shape.rows * shape.lanes * DOUBLE_BYTES),
+		carries: allocate((segments + 1) * shape.rows * vectorBytes),
 		segments,
 		counters: allocate(COUNTERS.bytes),
 		raiseBits: allocate(4 * MAX_RAISE_BITS),
@@ -81,11 +70,11 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		tables: mapTables(shape, (size) => allocate(size * DOUBLE_BYTES)),
 		threads: Array.from({ length: threads }, (_, thread) => ({
 			scratch: allocate(3 * rowBytes),
-			roundOff: allocate(shape.lanes * DOUBLE_BYTES),
+			roundOff: allocate(vectorBytes),
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(thread) : 0),
 			/** Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a single segment. */
-			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * shape.lanes * DOUBLE_BYTES : 0),
+			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * vectorBytes : 0),
 		})),
 		bytes: end,
 	};
@@ -134,7 +123,7 @@ function mapTables<T>(shape: Shape, create: (size: number, table: Table) => T): 
 	return Object.fromEntries(entries);
 }
 
-/** The number of elements in each table. The layout reserves 8 bytes for each. */
+/** The number of elements in each table; the layout reserves 8 bytes for each. A complex number has 2 elements, and the twiddles w, w^2, w^3 have 6. */
 function tableSizes(shape: Shape) {
 	const { lanes, points, oddRadix, columnStages, rowStages, rows, columns } = shape;
 	return {

@@ -12,25 +12,29 @@ import { root } from "./roots.ts";
  */
 export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
 
-/** What all threads are told to do. `count` is the number of iterations or, for polynomials, of coefficients. The last two are fields of the kernel. */
+/** What all threads are told to do. `count` is the number of iterations or, for polynomials, of coefficients. The last two are addresses of factors. */
 export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
 /** Runs one work item with this thread's kernel. `fields` are the usual values of the kernel's global variables. */
 export function runPolynomialItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArrayBuffer, command: Command, item: number): void {
 	const [operation, count] = command;
+	const resultSlot = (record: number, entry: number): number =>
+		new Int32Array(buffer, record + POLYNOMIAL.entries + entry * POLYNOMIAL.entryBytes + POLYNOMIAL.result, 1)[0] ?? -1;
 	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, oddRadixOf(count), item);
-	const isCarry = operation === POLYNOMIAL_OPERATION.carry;
-	// The result's slot is in entry `item` of the polynomials' record, or in the only entry of the record of product `item`.
-	const record = isCarry ? fields.polynomial + item * POLYNOMIAL.entryBytes : fields.products + item * PRODUCT_BYTES;
-	const [slot = -1] = new Int32Array(buffer, record + POLYNOMIAL.entries + POLYNOMIAL.result, 1);
+	if (operation === POLYNOMIAL_OPERATION.carry) return finishProduct(kernel, fields, resultSlot(fields.polynomial, item));
+	// A product of two slots has a record of its own, which describes polynomials with one coefficient.
+	const record = fields.products + item * PRODUCT_BYTES;
+	kernel.setField("polynomial", record);
+	for (let part = 0; part < CONVOLVE_PARTS; part++) kernel.functions.convolve(1, 1, part);
+	kernel.setField("polynomial", fields.polynomial);
+	finishProduct(kernel, fields, resultSlot(record, 0));
+}
+
+/** The slot (-1 for none) holds the FFT of a product. settle() transforms it back and carries, and prepareMultiplier() transforms it for the next product. */
+function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number): void {
 	if (slot < 0) return;
-	if (!isCarry) {
-		kernel.setField("polynomial", record);
-		for (let part = 0; part < CONVOLVE_PARTS; part++) kernel.functions.convolve(1, 1, part);
-		kernel.setField("polynomial", fields.polynomial);
-	}
-	// The slot now holds the transform of a product. settle() transforms it back and carries, and prepareMultiplier() transforms it for the next product.
 	const address = fields.slots + slot * fields.slotBytes;
+	// This thread carries the whole residue alone: as a single segment, in its own array of carries.
 	kernel.setField("carries", fields.ownCarries);
 	kernel.setField("segments", 1);
 	kernel.setField("main", address);
@@ -56,9 +60,10 @@ export function polynomialTables(length: number): PolynomialTables {
 	const roots: number[] = [];
 	// The nodes of the current stage. Each is a polynomial modulo y^n - exp(2 pi i angle / nodes), and a stage splits it into `radix` new ones.
 	let angles = [0];
-	for (let radix = oddRadixOf(length); angles.length < length; radix = 4) {
+	const oddRadix = oddRadixOf(length);
+	while (angles.length < length) {
 		const nodes = angles.length;
-		if (radix === 1) continue;
+		const radix = nodes < oddRadix ? oddRadix : 4;
 		for (const angle of angles) for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
 		angles = angles.flatMap((angle) => binOrder(radix).map((bin) => angle + bin * nodes));
 	}

@@ -1,5 +1,5 @@
-// Fills the tables of roots of unity (twiddles) for a kernel's FFT. FIELDS in ../kernel/kernel.ts describes each table and defines the terms. Errors in the
-// roots would reduce the number of bits that a word can have, so each entry is computed from its exact angle.
+// Fills the tables of roots of unity (twiddles) for a kernel, the SIMD code that squares by FFT. FIELDS in ../kernel/kernel.ts describes each table and
+// defines the terms. Errors in the roots would cost precision, so each entry is computed from its exact angle rather than as a product of others.
 //
 // Angles are fractions of a full circle. A node (sub-FFT) with the angle a works on a polynomial modulo y^m - exp(2 pi i a). If stages split it into n
 // nodes, where n is a power of 2, node k has the angle a / n + r(k). Here r(k) = 0, 1/2, 1/4, 3/4, 1/8 ... is the bit reversal of k (radicalInverse()).

@@ -52,6 +52,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 	const narrow = isWide(lanes) || independentLanes ? [] : NARROW_RADIX_PAIRS;
 	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...narrow]) {
 		const chunks = points * oddRadix;
+		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
 		const stages = Math.log2(length / 2 / chunks / ownLanes) / 2;
 		if (!Number.isInteger(stages) || stages < 1) continue;
 		for (let columnStages = 0; columnStages < stages; columnStages++) {
@@ -82,8 +83,8 @@ const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
 /** All lengths, in ascending order. WebAssembly kernels support each of them, and machine code most. */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
-	const octaves = Math.floor(Math.log2(LONGEST / shortest));
-	return Array.from({ length: octaves + 1 }, (_, octave) => shortest * 2 ** octave);
+	const doublings = Math.floor(Math.log2(LONGEST / shortest));
+	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
 
 /**

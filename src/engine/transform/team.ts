@@ -22,7 +22,7 @@ export interface ThreadData {
 	readonly memory: WebAssembly.Memory;
 	readonly fields: ThreadFields;
 	readonly state: Int32Array;
-	/** The latest command. Doubles can hold any address. */
+	/** The latest command. It is stored as doubles, because its addresses may exceed 32 bits. */
 	readonly command: Float64Array;
 }
 
@@ -41,10 +41,7 @@ export class Team {
 		});
 	}
 
-	/**
-	 * Starts an operation on the helper threads. The calling thread must then do the same operation itself. For a Lucas-Lehmer step, every thread's
-	 * memory must already contain the same shifts. Throws if a thread does not start.
-	 */
+	/** Starts an operation on the helper threads. The calling thread must then do the same operation itself. Throws if a thread does not start. */
 	begin(command: Command): void {
 		this.#waitUntilReady();
 		this.#command.set(command);
@@ -54,6 +51,7 @@ export class Team {
 	/** Divides the work items from `first` to before `end` among all threads, and returns when they are done. The calling thread uses runItem(). */
 	share(command: Command, first: number, end: number, runItem: (item: number) => void): void {
 		const state = this.#state;
+		// Sets nextItem, endItem and busy. The first item is reserved for this thread.
 		state.set([first + 1, end, this.#workers.length], STATE.nextItem);
 		this.begin(command);
 		runItem(first);
@@ -80,7 +78,6 @@ export class Team {
 	}
 }
 
-/** Takes and runs work items until none is left. */
 export function takeItems(state: Int32Array, runItem: (item: number) => void): void {
 	const take = () => Atomics.add(state, STATE.nextItem, 1);
 	for (let item = take(); item < Atomics.load(state, STATE.endItem); item = take()) runItem(item);

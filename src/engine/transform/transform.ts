@@ -1,8 +1,9 @@
 // The host side of the arithmetic modulo 2^p - 1. A Transform allocates the memory, fills the tables, and calls a kernel, the generated SIMD code that
 // squares by FFT (../kernel/kernel.ts), in one thread or several. The classes of ../squaring/transform-squarer.ts extend it.
 //
-// It holds a current residue, which it reads and writes as an array of words (words.ts), and which all operations replace. Kernels with independent
-// lanes hold one residue in each lane of their vectors, each with its own exponent. Slots store further residues, completely transformed, as multipliers.
+// It holds a current residue, which all operations replace. Callers read and write it as an array of words (words.ts). In memory it is a matrix whose
+// columns have gone through the FFT already, and whose rows have not. Slots store further residues as multipliers, with the FFT completed. Kernels with
+// independent lanes hold one residue in each lane of their vectors, each with its own exponent.
 import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
 import { CONVOLVE_PARTS, type Kernel, MAX_RAISE_BITS, OPERATION, POLYNOMIAL, SUBTRACTION } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
@@ -61,7 +62,7 @@ export class Transform {
 		for (let group = 0; group < shape.groups; group++) {
 			this.#kernel.functions.readGroup(group);
 			this.#copyGroup(this.#layout.main, group, residues, "out");
-			// Reading has replaced the group by its words, so they are transformed again.
+			// readGroup() has undone the FFT of this group of columns in place, so it must be done again.
 			this.#kernel.functions.loadGroup(group);
 		}
 		return residues;
@@ -84,7 +85,7 @@ export class Transform {
 		this.#iterate(count, OPERATION.square);
 	}
 
-	/** For each bit, squares the residue, and multiplies it by 3 if the bit is 1. The carry does this multiplication at almost no cost. */
+	/** For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The carry does this multiplication at almost no cost. */
 	raise(bits: Uint8Array): void {
 		for (let start = 0; start < bits.length; start += MAX_RAISE_BITS) {
 			const batch = bits.subarray(start, start + MAX_RAISE_BITS);
@@ -133,6 +134,7 @@ export class Transform {
 		const count = result.length;
 		const tables = this.#polynomials.get(count) ?? polynomialTables(count);
 		this.#polynomials.set(count, tables);
+		// Fills the POLYNOMIAL record, from which the kernel reads its task.
 		new Float64Array(this.#buffer, polynomial, 2).set([1, 1 / count]);
 		new Float64Array(this.#buffer, polynomialRoots, tables.roots.length).set(tables.roots);
 		const entries = new Int32Array(this.#buffer, polynomial + POLYNOMIAL.entries, 4 * count);
@@ -142,7 +144,7 @@ export class Transform {
 		for (const share of this.#runItems(POLYNOMIAL_OPERATION.carry, count, count)) yield share / 2;
 	}
 
-	/** For each product, slot `to` := slot a * slot b. The kernel treats it as a product of polynomials with one coefficient. Yields as above. */
+	/** For each product, slot `to` := slot a * slot b. Each is a product of polynomials with one coefficient. Yields the share of each step. */
 	*multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Generator<number> {
 		const { threads } = this.#settings;
 		for (let start = 0; start < products.length; start += threads) {

@@ -3,8 +3,9 @@
 // In the weighted transform of Crandall and Fagin (1994; docs/ARITHMETIC.md, sections 1 and 3), a number of p bits is cut into N words. Word j has the
 // weight 2^(s(j) / N), where s(j) = N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than the others, if s(j) < p mod N.
 //
-// To keep the tables small, j is split into the first word of its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N,
-// and the weight is the product of a row's and a column's weight. If that sum reaches N, the weight "overflows": the product must be halved.
+// The words are stored in a matrix of vectors: they fill lane 0 of row 0, two in each column, then lane 1, and so on. To keep the tables small, j is split
+// into the first word of its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N, and the weight is the product of a
+// row's and a column's weight. If that sum reaches N, the weight "overflows": the product must be halved.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables, isWide } from "../kernel/kernel.ts";
 import type { TableViews } from "./layout.ts";
 import type { Shape } from "./shape.ts";
@@ -25,11 +26,12 @@ function fillConstants(view: Float64Array, { lanes, rows, columns, ownLanes, poi
 	view[CONSTANTS.readScale] = columns * ownLanes;
 	view.set([1, 3], CONSTANTS.oneAndThree);
 	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.unitVectors + lane * (lanes + 1)] = 1;
-	// Lucas-Lehmer subtracts 2 before the last inverse stage, of radix `points`. By then all other stages have multiplied the data by their radices.
+	// A Lucas-Lehmer step subtracts 2, as a bit of some word, before the last inverse stage. By then all other stages have scaled the data by their radices.
 	const scale = (columns * ownLanes * rows) / points;
 	for (let bit = 0; bit < 24; bit++) view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
 	const integers = new BigInt64Array(view.buffer, view.byteOffset, CONSTANTS.length);
 	integers[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
+	// For lane l, the signs are (-1)^l and, with 8 lanes, (-1)^floor(l / 2). With 4 lanes, the real and imaginary parts of i^l follow instead.
 	if (isWide(lanes)) {
 		view.set([1, -1, 1, -1, 1, -1, 1, -1, 1, 1, -1, -1, 1, 1, -1, -1], CONSTANTS.signs);
 		integers.set([0, 1, 3, 2, 7, 6, 5, 4, 7, 6, 5, 4, 3, 2, 1, 0].map(BigInt), CONSTANTS.mirrorLanes);
@@ -87,7 +89,7 @@ function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, la
 	const { lanes, length, rows, columns, points } = shape;
 	const bandRows = rows / points;
 	for (let row = 0; row < rows; row++) {
-		const weight = weightOf(exponent, length, firstWord(shape, row, lane));
+		const weight = 2 ** (weightNumerator(exponent, length, firstWord(shape, row, lane)) / length);
 		const index = ((row % bandRows) * points + Math.floor(row / bandRows)) * 2 * lanes + lane;
 		views.rowWeights[index] = weight;
 		views.rowWeights[index + lanes] = 1 / weight;
@@ -95,14 +97,10 @@ function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, la
 	if (lane > 0 && !shape.independentLanes) return;
 	const stride = columnWeightDoubles(shape) / 4;
 	for (let word = 0; word < 2 * columns; word++) {
-		const weight = weightOf(exponent, length, word);
+		const weight = 2 ** (weightNumerator(exponent, length, word) / length);
 		views.columnWeights[2 * word * stride + lane] = weight;
 		views.columnWeights[(2 * word + 1) * stride + lane] = 1 / weight / (length / 2);
 	}
-}
-
-function weightOf(exponent: number, length: number, word: number): number {
-	return 2 ** (weightNumerator(exponent, length, word) / length);
 }
 
 /** Returns s(word). */
@@ -111,12 +109,12 @@ function weightNumerator(exponent: number, length: number, word: number): number
 	return remainder === 0 ? 0 : length - remainder;
 }
 
-/** Returns the index of a lane's first word in a row. The words of a residue fill the lanes of row 0, then those of row 1, and so on. */
+/** Returns the index of a lane's first word in a row. */
 function firstWord(shape: Shape, row: number, lane: number): number {
 	return 2 * (row * shape.ownLanes + (shape.independentLanes ? 0 : lane)) * shape.columns;
 }
 
-/** The index of a complex vector in the order of the carry: by group of columns, row within a band, column, and band. The rows form `points` bands. */
+/** The index of a complex vector in the order in which the carry visits them: by group, row within a band, column, and band (see kernel.ts). */
 function carryIndex({ rows, points, groupColumns }: Shape, row: number, column: number): number {
 	const bandRows = rows / points;
 	const group = Math.floor(column / groupColumns);

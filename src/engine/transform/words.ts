@@ -61,9 +61,9 @@ function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 }
 
 /** Returns the residue as ceil(p / 8) bytes, with 0 instead of 2^p - 1. The words need not be balanced: any 32-bit integers will do. */
-export function bytesOf(digits: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
+export function bytesOf(words: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
 	const units = new Uint16Array(Math.ceil(exponent / UNIT_BITS) + SPARE_BYTES / 2);
-	const length = digits.length;
+	const length = words.length;
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
 	let surplus = 0;
@@ -72,7 +72,7 @@ export function bytesOf(digits: Int32Array, exponent: number): Uint8Array<ArrayB
 	let pendingBits = 0;
 	let unitCount = 0;
 	for (let word = 0; word < length; word++) {
-		pending += (digits[word] as number) * (POWERS[pendingBits] as number);
+		pending += (words[word] as number) * (POWERS[pendingBits] as number);
 		surplus -= remainder;
 		pendingBits += smallBits;
 		if (surplus < 0) {

@@ -1,11 +1,11 @@
-// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form q = 2kp + 1. For a range of j, and k = residue +
-// modulus * j, it removes each q that has a small prime factor r, and lists the remaining j for the slower test whether 2^p = 1 modulo q.
+// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form q = 2kp + 1. The caller takes one class of k at a time,
+// k = residue + modulus * j. For a range of j, this removes each q that has a small prime factor r, and lists the remaining j for the slower full test.
 //
 // It is a sieve of Eratosthenes with one flag bit for each j: a prime r clears every r-th bit. It does so in one of three ways, depending on the size of r.
 // All data is at fixed addresses, which the constants in capitals give. ../../factoring/factor-kernel.ts calls it.
 
-/** The largest number of j in one call, as in factor-kernel.ts. Their flags fit the L1 cache. */
-const SEGMENT: i32 = 262144;
+/** The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1 cache. */
+const MAX_SEGMENT_LENGTH: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
 /** This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits. */
 const PATTERN_COUNT: i32 = 25;
@@ -15,7 +15,7 @@ const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
 /** Primes below this limit have many multiples, which are removed eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
-/** The parameters of the test (../generator/factor-powers.ts), which is compiled into the same module. Its constants are at 1024. */
+/** The parameters of the full test (../generator/factor-powers.ts), which is compiled into the same module. Its constants are at address 1024. */
 export const NUMBERS: usize = 512;
 const PRIMES: usize = 2048;
 /** Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. r divides q if j = root - slope * residue modulo r. */
@@ -29,11 +29,12 @@ const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
 /** The loops also clear some bits before and after the flags, so there are unused bytes on both sides. */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
 /** The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes 64 at a time. */
-export const LIST: usize = FLAGS + SEGMENT / 8 + 32768;
+export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + 32768;
 const PADDING_COUNT: i32 = 64;
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
 
 let primeCount: i32 = 0;
+/** The number of primes that are in use for the current exponent. */
 let usedCount: i32 = 0;
 
 /** Finds the odd primes. Must be called once before anything else. */
@@ -73,16 +74,16 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
 	}
 }
 
-/** Sieves first <= j < first + length, where length <= SEGMENT. Returns the number of remaining candidates. */
+/** Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH. Returns the number of remaining candidates. */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
 	findStarts(residue, <f64>first);
 	applyPatterns(length);
 	let i = min(PATTERN_COUNT, usedCount);
-	for (; i < usedCount && divisorAt(i) < MAX_PRIME_BY_EIGHTS; i++) strikeByEights(divisorAt(i), startAt(i), length);
-	// Large primes clear one bit at a time. A loop with a predictable length is faster than one that ends exactly, so the last bit may be past the end.
-	let multiples: u32 = i < usedCount ? length / divisorAt(i) : 0;
+	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
+	// Large primes clear floor(length / r) + 1 bits each. The last may be past the end, but a loop of predictable length is faster than an exact one.
+	let multiples: u32 = i < usedCount ? length / primeAt(i) : 0;
 	for (; i < usedCount; i++) {
-		const r = divisorAt(i);
+		const r = primeAt(i);
 		while (multiples * r > <u32>length) multiples--;
 		let j = startAt(i);
 		for (let n: u32 = 0; n <= multiples; n++) {
@@ -94,7 +95,7 @@ export function sieve(residue: u32, first: u64, length: i32): i32 {
 	return listCandidates(length);
 }
 
-function divisorAt(i: i32): u32 {
+function primeAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i);
 }
 
@@ -102,7 +103,7 @@ function startAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i, 4);
 }
 
-/** Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. If a rounding error skips it, one more candidate remains. */
+/** Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. A rounding error can only leave an extra candidate. */
 function findStarts(residue: u32, first: f64): void {
 	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
 		const r = v128.load(DIVISORS + at);
@@ -128,34 +129,35 @@ function applyPatterns(length: i32): void {
 	}
 }
 
-/** The position in a prime's pattern for the flags from byte `done` on. The pattern repeats after r bytes. */
+/** The address in prime i's pattern for the flags from byte `done` on. The pattern has zeros at the multiples of r, and repeats after r bytes. */
 function patternAt(i: i32, done: usize): usize {
-	const r = divisorAt(i);
+	const r = primeAt(i);
+	// Finds a shift by whole bytes that puts a zero at the prime's start.
 	let bits = r - (startAt(i) % r);
 	while ((bits & 7) != 0) bits += r;
 	return PATTERN_TABLES + i * PATTERN_BYTES + (((bits >> 3) + done) % r);
 }
 
-/** Strikes out (clears) every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit positions, which depend only on r modulo 8. */
-function strikeByEights(r: u32, start: u32, length: i32): void {
+/** Clears every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit positions, which depend only on r modulo 8. */
+function clearByEights(r: u32, start: u32, length: i32): void {
 	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8 steps, because r * r = 1 modulo 8.
 	const from = FLAGS + ((<i32>start - <i32>(r * ((start * r) & 7))) >> 3);
 	const end = FLAGS + (length >> 3) + 1;
 	switch (r & 7) {
 		case 1:
-			return strikeEights(1, r, from, end);
+			return clearEights(1, r, from, end);
 		case 3:
-			return strikeEights(3, r, from, end);
+			return clearEights(3, r, from, end);
 		case 5:
-			return strikeEights(5, r, from, end);
+			return clearEights(5, r, from, end);
 		default:
-			return strikeEights(7, r, from, end);
+			return clearEights(7, r, from, end);
 	}
 }
 
-/** m is r modulo 8. It is a constant after inlining, and so are all bit positions. */
+/** With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit k m modulo 8. After inlining, m is a constant, and so are these bit positions. */
 /* @inline */
-function strikeEights(m: i32, r: usize, from: usize, end: usize): void {
+function clearEights(m: i32, r: usize, from: usize, end: usize): void {
 	const s = r >> 3;
 	for (let first = from; first < end; first += r) {
 		let at = first;

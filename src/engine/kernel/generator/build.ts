@@ -19,15 +19,16 @@ import { describeKernel } from "./kernel-source.ts";
 const MAX_PAGES = 65_536;
 /** Pages of 64 KiB for trial factoring: the tables of primes, the sieve, and the list of candidates. */
 const FACTOR_PAGES = 48;
+/** Options of the AssemblyScript compiler, for the factoring kernels that contain the sieve, and for assembly/double-powers.ts. */
 const FACTOR_OPTIONS = `-O2 --runtime stub --noAssert --disableWarning 201 --initialMemory ${FACTOR_PAGES} --enable simd --enable relaxed-simd`;
-const DOUBLE_OPTIONS = "-O2 --runtime stub --noAssert --importMemory --initialMemory 1 --enable simd --enable relaxed-simd";
+const DOUBLE_POWERS_OPTIONS = "-O2 --runtime stub --noAssert --importMemory --initialMemory 1 --enable simd --enable relaxed-simd";
 /** The suffix of libraries that have been replaced while a process on Windows was using them. */
 const OLD_SUFFIX = ".old";
 
 for (const variant of [...VARIANTS, ...LANE_VARIANTS]) await build(variant, describeKernel(variant), transformOptions(variant));
 const sieve = await readAssembly("factor-sieve");
 for (const variant of FACTOR_VARIANTS) await build(variant, describeFactorPowers(variant), FACTOR_OPTIONS, `${sieve}\n`);
-await compile("double-powers", expandHalves(await readAssembly("double-powers")), DOUBLE_OPTIONS);
+await compile("double-powers", expandHalves(await readAssembly("double-powers")), DOUBLE_POWERS_OPTIONS);
 // Replaced libraries that are still in use cannot be removed. The next build tries again.
 const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD_SUFFIX));
 await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
@@ -41,7 +42,7 @@ async function readAssembly(name: string): Promise<string> {
 function expandHalves(source: string): string {
 	return source.replace(/^(?!\s*\/\/).*\$.*$/gm, (line) => {
 		const halves = [0, 1].map((half) => line.replaceAll("$", `_${half}`));
-		// V8 joins two halves only if the upper one is stored first.
+		// V8 joins two 128-bit operations into one of 256 bits only if the upper half is stored first.
 		return (line.trim().startsWith("v128.store") ? halves.toReversed() : halves).join("\n");
 	});
 }

@@ -11,7 +11,7 @@
 // and its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight
 // overflows, and whether b is the larger of its two values. With AVX-512 these bytes are masks; otherwise they index tables (flagTables() in ../kernel.ts).
 import { CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables } from "../kernel.ts";
-import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
+import { at, type Emitter, range, type Vector } from "./emitter.ts";
 
 export type CarryConstants = ReturnType<typeof loadCarryConstants>;
 
@@ -20,12 +20,12 @@ export function loadCarryConstants(e: Emitter) {
 		magic: e.broadcast("g_constants", CONSTANTS.magic),
 		absoluteMask: e.broadcast("g_constants", CONSTANTS.absoluteMask),
 		readScale: e.broadcast("g_constants", CONSTANTS.readScale),
-		maskable: e.wide ? loadMaskable(e) : undefined,
+		selectable: e.avx512 ? loadSelectable(e) : undefined,
 	};
 }
 
-/** For AVX-512: loads what the masks select, which is the correction for an overflow, and 2^-b and 2^b for small and big words. */
-function loadMaskable(e: Emitter) {
+/** For AVX-512: loads the vectors that the flags select. These are the correction for an overflow, and 2^-b and 2^b for small and for big words. */
+function loadSelectable(e: Emitter) {
 	const { overflow, bases } = flagTables(e.lanes);
 	const load = (table: number, index: number) => e.load("g_flagTables", table + index * e.lanes);
 	const loadBases = (index: number) => ({ inverse: load(bases, index), base: load(bases, index + 1) });
@@ -36,14 +36,14 @@ function loadMaskable(e: Emitter) {
 export type Weights = Readonly<Record<"weight" | "inverse", Vector> | Record<"row" | "rowInverse" | "column" | "columnInverse", Vector>>;
 
 /** Returns functions that emit the steps for one vector of words. Its two flag bytes are `flagOffset` bytes after the emitted pointer `flag`. */
-export function wordSteps(e: Emitter, constants: CarryConstants, weights: Weights, flagOffset: number) {
-	const { magic, absoluteMask, maskable } = constants;
+export function carrySteps(e: Emitter, constants: CarryConstants, weights: Weights, flagOffset: number) {
+	const { magic, absoluteMask, selectable } = constants;
 	const { weight, inverseWeight } = weightSteps(e, constants, weights, flagOffset);
 
 	/** Returns 2^-b and 2^b. */
 	const loadBases = (): Vector[] => {
-		if (maskable === undefined) return lookUp(e, flagOffset + 1, flagTables(e.lanes).bases, 2);
-		const { small, big } = maskable;
+		if (selectable === undefined) return lookUp(e, flagOffset + 1, flagTables(e.lanes).bases, 2);
+		const { small, big } = selectable;
 		const isBig = e.mask("flag", flagOffset + 1);
 		return [e.where(isBig, small.inverse, "copy", big.inverse), e.where(isBig, small.base, "copy", big.base)];
 	};
@@ -55,6 +55,7 @@ export function wordSteps(e: Emitter, constants: CarryConstants, weights: Weight
 		return { digit: e.subProduct(v, e.sub(carry, magic), base), carry };
 	};
 
+	/** Updates the largest round-off error with |rounded - x * inverse|. */
 	const measure = (roundOff: Vector, rounded: Vector, x: Vector, inverse: Vector): void => {
 		const distance = e.operation("and", e.subProduct(rounded, x, inverse), absoluteMask);
 		e.assign(roundOff, e.operation("max", roundOff, distance));
@@ -64,7 +65,7 @@ export function wordSteps(e: Emitter, constants: CarryConstants, weights: Weight
 		weight,
 		/** Returns x / weight, rounded to the nearest integer. */
 		round: (x: Vector) => e.sub(e.addProduct(magic, x, inverseWeight()), magic),
-		/** Splits x / weight * factor + c. The default factor is 1. The variable `roundOff` collects the largest distance from an integer. */
+		/** Returns the digit and the outgoing carry for x / weight * factor + c. The variable `roundOff`, if given, collects the largest round-off error. */
 		carry: (x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector) => {
 			const inverse = inverseWeight();
 			if (factor !== undefined) {
@@ -77,18 +78,18 @@ export function wordSteps(e: Emitter, constants: CarryConstants, weights: Weight
 			if (roundOff !== undefined) measure(roundOff, e.sub(v, e.sub(carry, magic)), x, inverse);
 			return split(v);
 		},
-		/** Splits digit + c, for a word that is already an integer without a weight. */
+		/** The same for a word that is already an integer without a weight. */
 		addCarry: (digit: Vector, carry: Vector) => split(e.sub(e.add(digit, carry), magic)),
 	};
 }
 
 /** Returns functions that emit the weight and its inverse. */
-function weightSteps(e: Emitter, { maskable }: CarryConstants, weights: Weights, flagOffset: number) {
+function weightSteps(e: Emitter, { selectable }: CarryConstants, weights: Weights, flagOffset: number) {
 	if ("weight" in weights) return { weight: () => weights.weight, inverseWeight: () => weights.inverse };
-	const mask = maskable && e.mask("flag", flagOffset);
+	const mask = selectable && e.mask("flag", flagOffset);
 	const lookUpCorrection = () => at(lookUp(e, flagOffset, flagTables(e.lanes).overflow, 1), 0);
 	// Machine code for AVX2 looks the correction up for each use, because it has no register to spare.
-	const correction = e.native ? maskable?.overflow : lookUpCorrection();
+	const correction = e.native ? selectable?.overflow : lookUpCorrection();
 	/** Halves ("subIntegers") or doubles the product in the lanes where the weight overflows. */
 	const correct = (operation: "addIntegers" | "subIntegers", product: Vector): Vector => {
 		const operands = [product, correction ?? lookUpCorrection()];
@@ -100,13 +101,13 @@ function weightSteps(e: Emitter, { maskable }: CarryConstants, weights: Weights,
 	};
 }
 
-/** Loads the entry of `count` vectors that the flag byte at flag + flagOffset selects from the table at offset `table` of flagTables. */
+/** Without AVX-512: uses a flag byte as an index into a table whose entries have `count` vectors. `table` is the table's offset in flagTables. */
 function lookUp(e: Emitter, flagOffset: number, table: number, count: number): Vector[] {
-	const scale = (count * e.lanes * BYTES_PER_DOUBLE) / FLAG_STEP;
+	const scale = (count * e.vectorBytes) / FLAG_STEP;
 	const flag = `load<u8>(flag, ${flagOffset})`;
 	const loadEntry = (entry: string) => range(count).map((i) => e.load(entry, table + i * e.lanes));
 	if (!e.native) return loadEntry(e.pointer(`flagTables + (usize(${flag}) << ${Math.log2(scale)})`));
-	// The four flags of a complex vector share a variable, to save registers. The compiler for machine code needs no declaration of it.
+	// All four flag bytes of a complex vector use the same variable, to save registers. Our compiler for machine code needs no declarations.
 	const index = `index${Math.floor(flagOffset / FLAG_BYTES)}`;
 	e.line(`${index} = ${flag};`);
 	return loadEntry(`flagTables + ${scale} * ${index}`);

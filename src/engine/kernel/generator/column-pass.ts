@@ -9,7 +9,8 @@
 // Threads take segments, which are ranges of groups. The carries into a segment's first column are known only when the previous segment is done. So
 // turnSegment() does only the inverse half for that column (closeColumns()), and finishSegment() later adds the carries and does the rest (openColumns()).
 //
-// In the emitted code, g is a group, s a segment, and g_NAME the field NAME of FIELDS. turn.ts emits turnShort() and all functions named ...Columns.
+// In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group. g_NAME is the field NAME of FIELDS in ../kernel.ts;
+// g_points is T. turn.ts emits turnShort() and all functions named ...Columns, and explains their parameters.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, longestWithTabledWeights } from "../kernel.ts";
 import { ODD_RADICES } from "../points.ts";
 import { type Direction, transformAt, TWIDDLES_BYTES } from "./dft.ts";
@@ -27,17 +28,16 @@ export function emitColumnPass(e: Emitter): void {
 
 /** Emits a group's addresses in the tables, its stages, and the functions with which the host writes and reads a group. */
 function emitGroups(e: Emitter): void {
-	const columnBytes = columnWeightDoubles(e) * BYTES_PER_DOUBLE;
 	e.line(`
 /** The distance between corresponding rows of two successive bands. */
 function getBandStride(): usize { return g_rows / g_points * g_pitch; }
 function groupAddress(g: i32): usize { return g_main + g * g_groupColumns * ${e.complexBytes}; }
 function firstGroup(s: i32): i32 { return g_groups * s / g_segments; }
-function columnWeightsOf(g: i32): usize { return g_columnWeights + g * g_groupColumns * ${columnBytes}; }
+function columnWeightsOf(g: i32): usize { return g_columnWeights + g * g_groupColumns * ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; }
 function columnFlagBytes(): usize { return g_points * ${FLAG_BYTES}; }
 function flagStride(): usize { return g_groupColumns * columnFlagBytes(); }
 function flagsOf(g: i32): usize { return g_flags + g * (g_rows / g_points) * flagStride(); }
-/** The twiddles of chunk k in the stage that has n nodes (sub-FFTs) in each chunk. The stages before it have 1 + 4 + ... + n / 4 = (n - 1) / 3 in each. */
+/** The twiddles of chunk k in the stage with n nodes (sub-FFTs) per chunk. They follow those of the earlier 1 + 4 + ... + n / 4 = (n - 1) / 3 nodes. */
 function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks * ((n - 1) / 3) + k * n) * ${TWIDDLES_BYTES}; }
 
 /** The radix-4 stages of each chunk, and the odd stage of each band as soon as its F chunks are complete. */
@@ -81,7 +81,6 @@ export function readGroup(g: i32): void {
 
 /** Emits columnPass() and its two phases. If checkAll is 1, they use the variant of the carry that measures the round-off error of all words. */
 function emitSegments(e: Emitter): void {
-	const vectorBytes = e.lanes * BYTES_PER_DOUBLE;
 	const columnBytes = columnWeightDoubles(e) * BYTES_PER_DOUBLE;
 	const longestShort = e.native ? longestWithTabledWeights(e) : 0;
 	// In machine code, short transforms with only T rows and one group have a faster function.
@@ -91,6 +90,7 @@ function emitSegments(e: Emitter): void {
 		turnShort();
 		return;
 	}`;
+	// The suffix "All" selects the variants for checkAll.
 	const turnGroup = (all: "All" | ""): string => `
 			if (deferredColumns != 0) closeColumns${all}(buffer, 1, stride, bandStride, carries, weights, flags, flagStride());
 			turnColumns${all}(
@@ -99,7 +99,7 @@ function emitSegments(e: Emitter): void {
 	e.line(`
 /** Processes segment s, except for the forward stages of its first group. */
 function turnSegment(s: i32, checkAll: i32): void {
-	const carries = g_carries + s * g_rows * ${vectorBytes};
+	const carries = g_carries + s * g_rows * ${e.vectorBytes};
 	clearCarries(carries, g_rows);
 	const first = firstGroup(s); const end = firstGroup(s + 1);
 	for (let g: i32 = first; g < end; g++) {
@@ -118,7 +118,7 @@ function turnSegment(s: i32, checkAll: i32): void {
 }
 /** Completes the first group of segment s. All segments must have been processed before. */
 function finishSegment(s: i32): void {
-	const arrayBytes: usize = g_rows * ${vectorBytes};
+	const arrayBytes: usize = g_rows * ${e.vectorBytes};
 	let carries: usize = g_carries + (s - 1) * arrayBytes;
 	if (s == 0) {
 		// The carries from the end of each lane continue at the start of the next one. The rotated copy goes into a spare array.
@@ -141,27 +141,27 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
  * residue, they move to the same lane of the next row.
  */
 function emitCarries(e: Emitter): void {
-	const vectorBytes = e.lanes * BYTES_PER_DOUBLE;
 	e.block("function clearCarries(to: usize, rows: i32): void", () => {
 		// A carry c is stored as c + 1.5 * 2^52 (carry.ts).
 		const noCarry = e.broadcast("g_constants", CONSTANTS.magic);
 		e.block("for (let r: i32 = 0; r < rows; r++)", () => {
 			e.store("to", noCarry);
-			e.line(`to += ${vectorBytes};`);
+			e.line(`to += ${e.vectorBytes};`);
 		});
 	});
 	e.block("function rotateCarries(from: usize, to: usize, rows: i32): void", () => {
-		e.line(`let previous: usize = from + (rows - 1) * ${vectorBytes};`);
+		e.line(`let previous: usize = from + (rows - 1) * ${e.vectorBytes};`);
 		e.block("for (let r: i32 = 0; r < rows; r++)", () => {
 			if (e.independentLanes) e.store("to", e.load("previous"));
 			else if (e.native) e.store("to", e.shiftLanes(e.load("from"), e.load("previous")));
 			else {
+				// WebAssembly shifts the lanes one double at a time.
 				const last = (e.lanes - 1) * BYTES_PER_DOUBLE;
 				e.line(`store<f64>(to, load<f64>(previous, ${last}));`);
 				for (let offset = 0; offset < last; offset += BYTES_PER_DOUBLE)
 					e.line(`store<f64>(to, load<f64>(from, ${offset}), ${offset + BYTES_PER_DOUBLE});`);
 			}
-			e.line(`previous = from; from += ${vectorBytes}; to += ${vectorBytes};`);
+			e.line(`previous = from; from += ${e.vectorBytes}; to += ${e.vectorBytes};`);
 		});
 	});
 }
@@ -174,7 +174,7 @@ function emitStage(e: Emitter, direction: Direction, radix: number): void {
 	const name = stageName(direction, radix);
 	e.block(`function ${name}(node: usize, nodes: i32, rows: i32, stride: usize, width: usize, roots: usize): void`, () => {
 		e.line("const part: usize = rows * stride;");
-		const addressesFrom = e.multiples("part", radix);
+		const addressesFrom = e.stridedAddresses("part", radix);
 		// Rows without a gap between them are processed as one.
 		e.line("if (width == stride) { width = part; rows = 1; }");
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
@@ -190,7 +190,7 @@ function emitStage(e: Emitter, direction: Direction, radix: number): void {
 	});
 }
 
-/** Returns a statement that calls the stage of an odd radix, if the emitted variable `radix` is not 1. */
+/** Returns a statement that calls the stage for the odd radix in the emitted variable `radix`. It does nothing if that is 1. */
 export function oddStageCall(direction: Direction, radix: string, args: string): string {
 	const cases = ODD_RADICES.map((each) => `case ${each}: ${stageName(direction, each)}(${args}); break;`);
 	return `switch (${radix}) { ${cases.join(" ")} }`;

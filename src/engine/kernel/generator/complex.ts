@@ -45,7 +45,6 @@ export function mulConjugate(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.addProduct(e.mul(w.re, z.re), w.im, z.im), im: e.subProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
 
-/** Applies the function to the real and to the imaginary part. */
 export function mapParts(z: Complex, change: (part: Vector) => Vector): Complex {
 	return { re: change(z.re), im: change(z.im) };
 }

@@ -49,15 +49,15 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 	return range(points).map((k) => at(swapped, (points - k) % points));
 }
 
-/** With 3 or 7 interleaved columns, inverseAndForward() was slower in measurements. */
+/** The most columns of its table that inverseAndForward() interleaves. It was slower with 3 and with 7. */
 const MAX_INTERLEAVED_COLUMNS = 5;
 
 /**
  * Does inverse(), then `convert` for each point, then forward(), and passes each result to `store`.
  *
- * If T = f g with coprime factors, both transforms consist of DFTs of the rows and columns of an f-by-g table (primeFactorDft()). The inverse does the
- * columns last and the forward one does them first, and their columns have the same points: for T = 6 these are 0 and 3, 1 and 4, 2 and 5. So each column
- * goes through inverse, convert and forward at once, and fewer values have to leave the registers.
+ * If T = f g with coprime factors, each transform arranges its points in a table of f rows and g columns (primeFactorDft()). The inverse transforms the
+ * rows and then the columns; the forward one here takes the columns first. The columns of both tables have the same points: for T = 6 these are 0 and 3,
+ * 1 and 4, 2 and 5. So each column goes through inverse, convert and forward at once, and fewer values have to leave the registers.
  */
 export function inverseAndForward(
 	e: Emitter,
@@ -79,12 +79,13 @@ export function inverseAndForward(
 	const columnSteps = range(g).map((column) => () => {
 		const values = dftOf(e, f, (i) => at(at(rows, i), column));
 		const forwardColumn = range(g).findIndex((i) => inverseColumn(i) === column);
-		const ks = range(f).map((j) => (f * forwardColumn + g * j) % points);
-		return dft(e, e.interleave(ks.map((k) => () => convert(at(values, (points - k) % f), k))));
+		const columnPoints = range(f).map((j) => (f * forwardColumn + g * j) % points);
+		return dft(e, e.interleave(columnPoints.map((k) => () => convert(at(values, (points - k) % f), k))));
 	});
 	const batches = Math.ceil(g / MAX_INTERLEAVED_COLUMNS);
 	const batchSize = Math.ceil(g / batches);
 	const columns = range(batches).flatMap((i) => e.interleave(columnSteps.slice(i * batchSize, (i + 1) * batchSize)));
+	// The forward DFTs of the rows. Row j yields the bins that are j modulo f.
 	for (const j of range(f)) {
 		const row = dftOf(e, g, (i) => at(at(columns, inverseColumn(i)), j));
 		for (const [index, bin] of order.entries()) if (bin % f === j) store(at(row, bin % g), index);
@@ -173,10 +174,10 @@ function forward8(e: Emitter, a: readonly Complex[]): Complex[] {
 	const sums = [0, 1, 2, 3].map((i) => add(e, at(a, i), at(a, i + 4)));
 	const [d0, d1, d2, d3] = [0, 1, 2, 3].map((i) => sub(e, at(a, i), at(a, i + 4))) as [Complex, Complex, Complex, Complex];
 	const even = forward4(e, sums);
-	const root = e.constant(Math.SQRT1_2);
-	const b1 = { re: e.mul(root, e.sub(d1.re, d1.im)), im: e.mul(root, e.add(d1.re, d1.im)) };
-	// b1 is d1 times its factor. For d3 that product is -n.re + i n.im.
-	const n = { re: e.mul(root, e.add(d3.re, d3.im)), im: e.mul(root, e.sub(d3.re, d3.im)) };
+	const sqrtHalf = e.constant(Math.SQRT1_2);
+	// d1 exp(2 pi i / 8) is b1, and d3 exp(2 pi i 3 / 8) is -n.re + i n.im. The rest is forward4(), with that sign folded in.
+	const b1 = { re: e.mul(sqrtHalf, e.sub(d1.re, d1.im)), im: e.mul(sqrtHalf, e.add(d1.re, d1.im)) };
+	const n = { re: e.mul(sqrtHalf, e.add(d3.re, d3.im)), im: e.mul(sqrtHalf, e.sub(d3.re, d3.im)) };
 	const s02 = addTimesI(e, d0, d2);
 	const d02 = subTimesI(e, d0, d2);
 	const s13 = { re: e.sub(b1.re, n.re), im: e.add(b1.im, n.im) };
@@ -186,11 +187,11 @@ function forward8(e: Emitter, a: readonly Complex[]): Complex[] {
 
 function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 	const [s0, s1, s2, s3] = inverse4(e, y.slice(0, 4)) as [Complex, Complex, Complex, Complex];
-	const root = e.constant(Math.SQRT1_2);
+	const sqrtHalf = e.constant(Math.SQRT1_2);
 	const [a0, m1, m2, m3] = inverse4(e, y.slice(4)) as [Complex, Complex, Complex, Complex];
-	const a1 = { re: e.mul(root, e.add(m1.re, m1.im)), im: e.mul(root, e.sub(m1.im, m1.re)) };
-	// a1 is m1 times exp(-2 pi i / 8), and n is minus m3 times exp(-2 pi i 3 / 8).
-	const n = { re: e.mul(root, e.sub(m3.re, m3.im)), im: e.mul(root, e.add(m3.re, m3.im)) };
+	// m1 exp(-2 pi i / 8) is a1, and m3 exp(-2 pi i 3 / 8) is -n.
+	const a1 = { re: e.mul(sqrtHalf, e.add(m1.re, m1.im)), im: e.mul(sqrtHalf, e.sub(m1.im, m1.re)) };
+	const n = { re: e.mul(sqrtHalf, e.sub(m3.re, m3.im)), im: e.mul(sqrtHalf, e.add(m3.re, m3.im)) };
 	return [
 		add(e, s0, a0),
 		add(e, s1, a1),
@@ -223,13 +224,13 @@ export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
 	return [e.loadComplex(pointer), e.loadComplex(pointer, 2 * e.lanes), e.loadComplex(pointer, 4 * e.lanes)];
 }
 
-/** Returns the twiddle factors of a node: the shared roots for its index in the stage, multiplied by the factors of the row. */
+/** Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at the pointer `roots`, and one for the row (f1 to f3). */
 export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles): Twiddles {
 	const root = (power: number): Complex => e.broadcastComplex(roots, 2 * (power - 1));
 	return [mul(e, root(1), f1), mul(e, root(2), f2), mul(e, root(3), f3)];
 }
 
-/** Returns the twiddle factors of the mirror node: its zeta is the conjugate, and its w is i * conj(w). */
+/** Given a node's twiddles, returns those of its mirror node, which has the conjugate zeta and uses i * conj(w) as its w. */
 export function mirrorTwiddles(e: Emitter, [w1, w2, w3]: Twiddles): Twiddles {
 	const zero = e.constant(0);
 	const minus = (value: Vector): Vector => e.sub(zero, value);

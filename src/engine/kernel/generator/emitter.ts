@@ -1,6 +1,6 @@
-// The builder with which the generator writes a kernel's code (../description.ts): scalar code, as lines in a subset of AssemblyScript, and operations
-// on vectors of L doubles. A vector operation computes nothing: it appends a statement and returns the name of its result. So
-// e.add(a, e.mul(b, c)) appends "t1 = b * c" and "t2 = a + t1", and returns "t2". Pointers are the names of variables in the emitted code.
+// The builder with which the files in this folder generate a kernel, the SIMD code that squares or factors, at build time. It collects a description
+// (../description.ts): lines of scalar AssemblyScript, and operations on vectors of L doubles. A vector operation computes nothing: it appends a
+// statement and returns the name of its result. So e.add(a, e.mul(b, c)) appends "t1 = b * c" and "t2 = a + t1", and returns "t2".
 import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import { isWide } from "../kernel.ts";
@@ -25,12 +25,16 @@ const MAX_INTERLEAVED_AVX2 = 4;
 export class Emitter {
 	/** L, the number of doubles in a vector. */
 	readonly lanes: number;
-	/** Size of a complex vector: L real parts, followed by L imaginary parts. */
+	/** Sizes of a vector; of a complex vector, which is L real parts followed by L imaginary parts; and of the four that a radix-4 butterfly takes. */
+	readonly vectorBytes: number;
 	readonly complexBytes: number;
+	readonly nodeBytes: number;
+	/** Size of the twiddle factors of a radix-4 stage for one row of the FFT's matrix: three complex vectors. */
+	readonly rowTwiddlesBytes: number;
 	/** Whether each lane holds a separate residue, rather than a part of one. */
 	readonly independentLanes: boolean;
-	/** Whether vectors have the 8 lanes of AVX-512, which can be permuted freely and selected by masks. */
-	readonly wide: boolean;
+	/** Whether the code is for AVX-512, whose 8 lanes can be permuted freely and selected by masks. */
+	readonly avx512: boolean;
 	/** Whether the description is for machine code, which has more addressing modes, and instructions to move lanes and to prefetch. */
 	readonly native: boolean;
 	readonly fusedMultiplyAdd: boolean;
@@ -43,9 +47,12 @@ export class Emitter {
 	constructor({ name, lanes, fusedMultiplyAdd, independentLanes }: Variant) {
 		this.native = isNative(name);
 		this.lanes = lanes;
-		this.complexBytes = 2 * lanes * BYTES_PER_DOUBLE;
+		this.vectorBytes = lanes * BYTES_PER_DOUBLE;
+		this.complexBytes = 2 * this.vectorBytes;
+		this.nodeBytes = 4 * this.complexBytes;
+		this.rowTwiddlesBytes = 3 * this.complexBytes;
 		this.independentLanes = independentLanes;
-		this.wide = isWide(lanes);
+		this.avx512 = isWide(lanes);
 		this.fusedMultiplyAdd = fusedMultiplyAdd;
 	}
 
@@ -71,7 +78,7 @@ export class Emitter {
 	 */
 	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isEnabled = this.native): T[] {
 		if (!isEnabled) return functions.map((emit) => emit());
-		if (this.native && !this.wide && functions.length > MAX_INTERLEAVED_AVX2) {
+		if (this.native && !this.avx512 && functions.length > MAX_INTERLEAVED_AVX2) {
 			const first = this.interleave(functions.slice(0, MAX_INTERLEAVED_AVX2), lag);
 			return [...first, ...this.interleave(functions.slice(MAX_INTERLEAVED_AVX2), lag)];
 		}
@@ -104,10 +111,10 @@ export class Emitter {
 	}
 
 	/**
-	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so this
-	 * emits variables for a few multiples only. If `distance` is "d", they are d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
+	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so only the
+	 * odd multiples need variables. If `distance` is "d", this emits d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
 	 */
-	multiples(distance: string, count: number): (pointer: string) => string[] {
+	stridedAddresses(distance: string, count: number): (pointer: string) => string[] {
 		const multiples = Array.from({ length: count }, (_, k) => {
 			const scale = [8, 4, 2, 1].find((each) => k % each === 0) ?? 1;
 			return { scale, factor: k / scale };
@@ -131,14 +138,14 @@ export class Emitter {
 		this.#items.push({ kind: "operation", target: variable, operation: "copy", operands: [value] });
 	}
 
-	/** The vector at pointer + offset doubles. */
+	/** Loads the vector that is `offset` doubles after `pointer`. Here and below, a pointer is the name of a variable in the emitted code. */
 	load(pointer: string, offset = 0, broadcast: Broadcast = false): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "load", target, pointer, offset: offset * BYTES_PER_DOUBLE, broadcast });
 		return target;
 	}
 
-	/** The double at pointer + offset doubles, in every lane. */
+	/** Loads one double into every lane. */
 	broadcast(pointer: string, offset = 0): Vector {
 		return this.load(pointer, offset, true);
 	}
@@ -178,7 +185,6 @@ export class Emitter {
 		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES) this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
 	}
 
-	/** The complex vector at pointer + offset doubles. */
 	loadComplex(pointer: string, offset = 0): Complex {
 		return { re: this.load(pointer, offset), im: this.load(pointer, offset + this.lanes) };
 	}
@@ -188,7 +194,7 @@ export class Emitter {
 		this.store(pointer, value.im, offset + this.lanes);
 	}
 
-	/** One complex number (two doubles) in every lane. */
+	/** Loads one complex number (two doubles) into every lane. */
 	broadcastComplex(pointer: string, offset = 0): Complex {
 		return { re: this.broadcast(pointer, offset), im: this.broadcast(pointer, offset + 1) };
 	}
@@ -221,13 +227,13 @@ export class Emitter {
 		return target;
 	}
 
-	/** (before[L - 1], vector[0], ..., vector[L - 2]) */
+	/** Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L - 2]). */
 	shiftLanes(vector: Vector, before: Vector): Vector {
-		if (this.wide) return this.operation("shiftLanes", vector, before);
+		if (this.avx512) return this.operation("shiftLanes", vector, before);
 		return this.operation("innerNeighbours", this.operation("innerHalves", before, vector), vector);
 	}
 
-	/** The byte at pointer + offset bytes, as one bit for each lane. */
+	/** Loads a byte as a mask, with one bit for each lane. `offset` is in bytes. */
 	mask(pointer: string, offset: number): Mask {
 		const target = this.newName();
 		this.#items.push({ kind: "mask", target, pointer, offset });
@@ -247,7 +253,6 @@ export class Emitter {
 	}
 }
 
-/** Returns [0, 1 ... count - 1]. */
 export function range(count: number): number[] {
 	return Array.from({ length: count }, (_, i) => i);
 }

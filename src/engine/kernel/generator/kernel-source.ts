@@ -5,7 +5,7 @@
 //   column pass   for each segment, a range of columns: rest of the inverse FFT, carry, start of the next FFT                    (column-pass.ts)
 //
 // This file emits the loop over the iterations. Several threads take their work items from a shared counter, so that a delayed thread does less, and
-// wait for each other after each phase. In the emitted code, g_NAME is the field NAME of FIELDS, which the host sets (../kernel.ts).
+// wait for each other after each phase. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS, which the host sets (../kernel.ts).
 import type { Description } from "../description.ts";
 import { FIELDS, OPERATION, COUNTERS } from "../kernel.ts";
 import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../points.ts";
@@ -20,9 +20,9 @@ import { emitTurns } from "./turn.ts";
 export function describeKernel(variant: Variant): Description {
 	const e = new Emitter(variant);
 	for (const field of Object.keys(FIELDS)) e.line(`export let g_${field}: i32 = 0;`);
-	// 1 if this iteration multiplies the words by 3, otherwise 0.
+	// 1 if this iteration multiplies the square by 3, otherwise 0. OPERATION.raise computes a power of 3 in this way, with one iteration for each bit.
 	e.line("let tripled: i32 = 0;");
-	emitTurns(e, e.wide && !e.independentLanes ? [...POINT_COUNTS, ...WIDE_POINT_COUNTS] : POINT_COUNTS);
+	emitTurns(e, e.avx512 && !e.independentLanes ? [...POINT_COUNTS, ...WIDE_POINT_COUNTS] : POINT_COUNTS);
 	emitLocateTwo(e);
 	emitSubtractTwo(e);
 	emitColumnPass(e);
@@ -33,10 +33,10 @@ export function describeKernel(variant: Variant): Description {
 }
 
 /** How often a thread polls a barrier before it sleeps. This takes some 40 us; the others often arrive sooner than it could sleep and wake up. */
-const SPINS = 20_000;
+const MAX_SPINS = 20_000;
 
 /** The round-off error of all words is measured only once in this many iterations, beginning with the first, so that it costs almost no time. */
-const CHECK_INTERVAL = 256;
+const ITERATIONS_PER_CHECK = 256;
 
 /** Each thread takes about this many batches of row pairs in an iteration. The smaller they are, the less time a thread waits for the last one. */
 const BATCHES_PER_THREAD = 16;
@@ -45,13 +45,13 @@ const BATCHES_PER_THREAD = 16;
 function emitIteration(e: Emitter): void {
 	e.line(`
 /** Iterations until the round-off of all words is measured again. */
-let iterationsToCheck: i32 = 0;
+let iterationsUntilCheck: i32 = 0;
 /** Sets \`tripled\` for iteration i. Returns 1 if the carry must use its slower variant, which measures the round-off of all words and can triple them. */
 function prepareCarry(operation: i32, i: i32): i32 {
 	tripled = 0;
 	if (operation == ${OPERATION.raise}) tripled = load<i32>(g_raiseBits + i * 4);
-	if (iterationsToCheck > 0) { iterationsToCheck--; return tripled; }
-	iterationsToCheck = ${CHECK_INTERVAL - 1};
+	if (iterationsUntilCheck > 0) { iterationsUntilCheck--; return tripled; }
+	iterationsUntilCheck = ${ITERATIONS_PER_CHECK - 1};
 	return 1;
 }
 export function iterate(count: i32, operation: i32): void {
@@ -81,7 +81,7 @@ export function iterateTogether(count: i32, operation: i32): void {
 			}
 			item = next;
 		}
-		// Every thread calls this, because each has its own record of where Lucas-Lehmer subtracts 2.
+		// Finds the word from which a Lucas-Lehmer step subtracts 2 (minus-two.ts). Every thread does this, because each has its own record of it.
 		locateTwo(operation);
 		const checkAll = prepareCarry(operation, i);
 		endPhase(batches + 1);
@@ -102,13 +102,13 @@ export function iterateTogether(count: i32, operation: i32): void {
 function roundedUp(items: i32): i32 { return (items + g_threads - 1) / g_threads * g_threads; }
 /**
  * Maps the counter's value i to an item, so that threads of equal speed each get a contiguous range: two threads take 8 items in the order
- * 0 4 1 5 2 6 3 7. Otherwise, a processor would prefetch data that another thread is using. \`items\` is a multiple of the number of threads.
+ * 0 4 1 5 2 6 3 7. Without this, a core would prefetch data that another thread is using. \`items\` is a multiple of the number of threads.
  */
 function itemIndex(i: i32, items: i32): i32 { return i % g_threads * (items / g_threads) + i / g_threads; }
 /** The value of the shared counter at the start of this phase. Each earlier phase has added its items, and one for each thread that found none left. */
 let itemsBefore: i64 = 0;
 function takeItem(): i32 { return i32(atomic.add<i64>(g_counters + ${COUNTERS.items}, 1) - itemsBefore); }
-/** Waits until all threads have reached the end of the phase (a barrier). */
+/** A barrier: the last thread that reaches the end of the phase increments \`generation\`, and the others wait for that. */
 function endPhase(items: i32): void {
 	itemsBefore += items + g_threads;
 	const generation = g_counters + ${COUNTERS.generation};
@@ -118,7 +118,7 @@ function endPhase(items: i32): void {
 		atomic.notify(generation, -1);
 		return;
 	}
-	for (let spin = 0; spin < ${SPINS}; spin++) if (atomic.load<i32>(generation) != current) return;
+	for (let spin = 0; spin < ${MAX_SPINS}; spin++) if (atomic.load<i32>(generation) != current) return;
 	while (atomic.load<i32>(generation) == current) atomic.wait<i32>(generation, current, -1);
 }
 `);

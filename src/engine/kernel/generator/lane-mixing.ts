@@ -1,31 +1,31 @@
 // Emits the one stage of the FFT that works across the L lanes of a vector; in all other stages each lane is independent. The row pass (row-pass.ts) "mixes"
 // the lanes of a row before its other stages, and "unmixes" them after the inverse stages.
 //
-// A row of CL complex vectors is a polynomial modulo y^(L CL) - zeta, whose coefficients fill lane 0, then lane 1, and so on. Mixing splits it into its
-// remainders modulo y^CL - zeta(l), one for each lane l, where the zeta(l) are the L-th roots of zeta. For each vector z, this means:
+// A row of n complex vectors is a polynomial modulo y^(L n) - zeta, for some root of unity zeta. Its coefficients fill lane 0, then lane 1, and so on.
+// Mixing splits it into its remainders modulo y^n - zeta(l), one for each lane l, where the zeta(l) are the L-th roots of zeta. For each vector z:
 //
-//   lane l := z[0] + z[1] zeta(l) + z[2] zeta(l)^2 + ... + z[L - 1] zeta(l)^(L - 1)
+//   lane l := z[0] + z[1] zeta(l) + z[2] zeta(l)^2 + ... + z[L - 1] zeta(l)^(L - 1)      With 2 lanes: (z[0] + z[1] zeta(0), z[0] - z[1] zeta(0))
 //
-// Unmixing is the inverse, times L. The mirror row of a row has the conjugate zeta, and stores its results in reverse order of lanes, so that conjugate
-// points end up in the same lane. The host computes the powers of zeta(l), the lane roots (../../transform/roots.ts).
+// Unmixing is the inverse, times L. Rows come in pairs with conjugate zeta. The second one, the mirror row, has its lanes in reverse order after mixing, so
+// that conjugate points are in the same lane. The emitted pointer `roots` leads to the row's powers of zeta(l), which ../../transform/roots.ts computes.
 import { CONSTANTS } from "../kernel.ts";
 import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";
 import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the row at p, and with 8 lanes also mixLanesMirrored(). Machine code meanwhile prefetches
- * half a row's worth of bytes at `nextRow`.
+ * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the `columns` vectors at p. With 8 lanes there is also mixLanesMirrored();
+ * otherwise the table of roots reverses the lanes. In machine code, these functions also prefetch half a row at `nextRow`.
  */
 export function emitLaneMixing(e: Emitter): void {
-	if (e.wide) return emitWideMixing(e);
+	if (e.avx512) return emitAvx512Mixing(e);
 	if (e.native) emitAvx2Mixing(e);
 	else emitPortableMixing(e);
 	emitUnmixing(e, "unmixLanes", (lane) => lane);
 	emitUnmixing(e, "unmixLanesMirrored", (lane) => e.lanes - 1 - lane);
 }
 
-/** For WebAssembly: the formula as it stands. Each z[j] is a broadcast load, because V8 cannot form 256-bit shuffles that cross the halves of a vector. */
+/** For WebAssembly: evaluates the formula directly. Each z[j] is a broadcast load, because V8 cannot form 256-bit shuffles that cross the halves of a vector. */
 function emitPortableMixing(e: Emitter): void {
 	const { lanes } = e;
 	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
@@ -46,7 +46,7 @@ function broadcastLane(e: Emitter, lane: number): Complex {
 
 /**
  * For machine code with 4 lanes: (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). Lanes 0 and 1 have the same zeta(l)^2, as have lanes 2 and
- * 3. So each half of a register computes the two brackets once, side by side.
+ * 3. So the lanes compute (first bracket, second bracket, first bracket, second bracket), and each lane then takes both from its half of the vector.
  */
 function emitAvx2Mixing(e: Emitter): void {
 	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
@@ -54,6 +54,7 @@ function emitAvx2Mixing(e: Emitter): void {
 		const square = e.loadComplex("roots", 2 * e.lanes);
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 			e.prefetch("nextRow", 0);
+			// (z[0], z[1]) and (z[2], z[3]), each in both halves of a vector.
 			const [re, re2, im, im2] = [0, 2, 4, 6].map((offset) => e.load("p", offset, "pair")) as [Vector, Vector, Vector, Vector];
 			const brackets = addMul(e, { re, im }, square, { re: re2, im: im2 });
 			const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
@@ -65,28 +66,28 @@ function emitAvx2Mixing(e: Emitter): void {
 }
 
 /**
- * For 2 or 4 lanes. As zeta(l) is zeta(0) times 1, -1, i and -i, lane j becomes zeta(0)^-j (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The vectors of
- * signs are (1, -1, 1, -1), and the real and imaginary parts of i^j.
+ * Unmixes 2 or 4 lanes. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]).
+ * The three vectors of signs hold (-1)^j and the real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
  */
 function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number): void {
 	const { lanes } = e;
 	e.block(`function ${name}(p: usize, columns: i32, roots: usize, nextRow: usize): void`, () => {
 		const alternating = e.load("g_constants", CONSTANTS.signs);
-		const evenSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + lanes) : undefined;
-		const oddSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + 2 * lanes) : undefined;
+		const realSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + lanes) : undefined;
+		const imaginarySigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + 2 * lanes) : undefined;
 		const root = e.loadComplex("roots", (lanes - 1) * 2 * lanes);
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 			e.prefetch("nextRow", 0);
 			const z0 = broadcastLane(e, laneOf(0));
 			let sum = addScaled(e, z0, alternating, broadcastLane(e, laneOf(1)));
-			if (evenSigns !== undefined && oddSigns !== undefined) {
+			if (realSigns !== undefined && imaginarySigns !== undefined) {
 				const z2 = broadcastLane(e, laneOf(2));
 				const z3 = broadcastLane(e, laneOf(3));
 				const s = add(e, z2, z3);
 				const d = sub(e, z2, z3);
 				sum = {
-					re: e.addProduct(e.addProduct(sum.re, evenSigns, s.re), oddSigns, d.im),
-					im: e.subProduct(e.addProduct(sum.im, evenSigns, s.im), oddSigns, d.re),
+					re: e.addProduct(e.addProduct(sum.re, realSigns, s.re), imaginarySigns, d.im),
+					im: e.subProduct(e.addProduct(sum.im, realSigns, s.im), imaginarySigns, d.re),
 				};
 			}
 			e.storeComplex("p", mul(e, root, sum));
@@ -105,18 +106,18 @@ const LAG = 4;
  * For 8 lanes. Mirror rows need the conjugate transform, which is the same code with the pointers to the real and the imaginary parts swapped. Sharing the
  * code helps it to stay in the processor's cache of decoded instructions.
  */
-function emitWideMixing(e: Emitter): void {
+function emitAvx512Mixing(e: Emitter): void {
 	const [few, many] = UNROLL_COUNTS;
 	const imaginary = `p + ${e.complexBytes / 2}`;
 	for (const direction of ["forward", "inverse"] as const) {
 		const name = direction === "forward" ? "mixLanes" : "unmixLanes";
 		for (const count of UNROLL_COUNTS) emitUnrolledMixing(e, count, `${name}${count}`, direction);
-		for (const [suffix, parts] of Object.entries({ "": `p, ${imaginary}`, Mirrored: `${imaginary}, p` }))
-			e.line(`
+		const wrapper = (suffix: string, parts: string) => `
 function ${name}${suffix}(p: usize, columns: i32, roots: usize, nextRow: usize): void {
 	if (columns < ${many}) ${name}${few}(${parts}, columns, roots, nextRow);
 	else ${name}${many}(${parts}, columns, roots, nextRow);
-}`);
+}`;
+		e.line(wrapper("", `p, ${imaginary}`), wrapper("Mirrored", `${imaginary}, p`));
 	}
 }
 
@@ -140,7 +141,7 @@ function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: 
 	});
 }
 
-/** Lanes 3 and 7, which have the twiddle i between the second and the third exchange. */
+/** In an FFT of 8 points, lanes 3 and 7 are multiplied by i between the second and the third stage. */
 const ROTATED_LANES = 0b1000_1000;
 
 /** A row's lane roots for one direction. In lane l, `own` is the factor for z[l], and `other` the factor for z[l ^ 4]. */
@@ -159,20 +160,20 @@ export type LaneMixer = ReturnType<typeof laneMixer>;
  * multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4], and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
  */
 export function laneMixer(e: Emitter) {
-	const signs1 = e.load("g_constants", CONSTANTS.signs);
-	const signs2 = e.load("g_constants", CONSTANTS.signs + e.lanes);
+	const neighbourSigns = e.load("g_constants", CONSTANTS.signs);
+	const pairSigns = e.load("g_constants", CONSTANTS.signs + e.lanes);
 	const rotated = e.constantMask(ROTATED_LANES);
 
-	/** Butterflies between the lanes that the operation swaps. The signs are 1 in the lanes that get the sums, and -1 in the others. */
+	/** Emits butterflies between the lanes that the operation swaps. The signs are 1 in the lanes that get the sums, and -1 in the others. */
 	const exchange = (z: Complex, operation: "swapPairs" | "swapNeighbours", rotation?: Direction): Complex => {
 		const swapped = mapParts(z, (part) => e.operation(operation, part));
-		const result = addScaled(e, swapped, operation === "swapPairs" ? signs2 : signs1, z);
+		const result = addScaled(e, swapped, operation === "swapPairs" ? pairSigns : neighbourSigns, z);
 		if (rotation === undefined) return result;
 		// The differences in ROTATED_LANES are computed again, times i (forward) or -i.
 		const [a, b] = rotation === "forward" ? [z, swapped] : [swapped, z];
 		return { re: e.where(rotated, result.re, "sub", a.im, b.im), im: e.where(rotated, result.im, "sub", b.re, a.re) };
 	};
-	/** own * z + other * (z with its halves swapped) */
+	/** Emits the exchange between l and l ^ 4: own * z + other * (z with its halves swapped). */
 	const exchangeHalves = (z: Complex, { own, other }: LaneRoots): Complex => {
 		const swapped = mapParts(z, (part) => e.operation("swapHalves", part));
 		const product = { re: e.mul(own.re, z.re), im: e.mul(own.re, z.im) };

@@ -1,11 +1,12 @@
 // Emits the "- 2" of a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1. The residue is stored rotated left by `shift` bits, and each squaring doubles the
-// shift. So 2 is a different bit each time: b = shift + 1 modulo p. Of the N words, it is in word j = floor(b N / p), at position floor(b - j p / N).
+// shift. So the 2 is a different bit each time: b = shift + 1 modulo p. The residue is cut into N words, and bit b lies in word j = floor(b N / p), at
+// position floor(b - j p / N). Each word is stored multiplied by a weight (carry.ts).
 //
 // That word cannot simply be changed in memory, because it exists only in registers, between the last inverse stage of the FFT and the first forward
 // one (turn.ts). The data is a matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is linear, the DFT of the
-// change is added to its T inputs instead. In the emitted code, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
+// change is added to its T inputs instead. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
-import { loadCarryConstants, wordSteps } from "./carry.ts";
+import { carrySteps, loadCarryConstants } from "./carry.ts";
 import { add, mul } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 
@@ -14,10 +15,9 @@ export function emitLocateTwo(e: Emitter): void {
 	const { lanes, independentLanes } = e;
 	// Pairs of words (complex numbers) fill the first lane of a row, then its second lane, and so on. Each lane has 4^rowStages of them.
 	const log2PairsPerRow = independentLanes ? "2 * g_rowStages" : `2 * g_rowStages + ${Math.log2(lanes)}`;
-	const residues = independentLanes ? lanes : 1;
 	e.line(`
 function locateTwo(operation: i32): void {
-	for (let i: i32 = 0; i < ${residues}; i++) {
+	for (let i: i32 = 0; i < ${independentLanes ? lanes : 1}; i++) {
 		const record: usize = g_subtractions + i * ${SUBTRACTION.bytes};
 		// No group has the number -1, so other operations subtract nothing.
 		store<i32>(record, -1, ${SUBTRACTION.group});
@@ -58,22 +58,24 @@ export function emitSubtractTwo(e: Emitter): void {
 		const row = load<i32>(record, ${SUBTRACTION.row});
 		const odd = load<i32>(record, ${SUBTRACTION.odd});
 		const column = load<i32>(record, ${SUBTRACTION.column}); const columnInGroup = column - g * g_groupColumns;
+		// The word's entries in the tables, from which carrySteps() computes its weight.
 		const flagIndex: i32 = ((g * (g_rows / g_points) + row) * g_groupColumns + columnInGroup) * g_points + band;
 		const flagTables: usize = g_flagTables; const flag: usize = g_flags + flagIndex * ${FLAG_BYTES} + 2 * odd;
-		const rowWeights: usize = g_rowWeights + (row * g_points + band) * ${2 * e.lanes * BYTES_PER_DOUBLE};
+		const rowWeights: usize = g_rowWeights + (row * g_points + band) * ${2 * e.vectorBytes};
 		const columnWeights: usize = g_columnWeights + (column * ${columnDoubles} + odd * ${columnDoubles / 2}) * ${BYTES_PER_DOUBLE};
 		const unitVector: usize = g_constants + (${CONSTANTS.unitVectors} + load<i32>(record, ${SUBTRACTION.lane}) * ${e.lanes}) * ${BYTES_PER_DOUBLE};
 		const negatedBit: usize = g_constants + (${CONSTANTS.negatedBits} + load<i32>(record, ${SUBTRACTION.bit}) * 4 + odd * 2) * ${BYTES_PER_DOUBLE};`);
 			const row = e.load("rowWeights");
 			const column = e.independentLanes ? e.load("columnWeights") : e.broadcast("columnWeights");
 			// The inverse weights are not used.
-			const word = wordSteps(e, loadCarryConstants(e), { row, rowInverse: row, column, columnInverse: column }, 0);
+			const word = carrySteps(e, loadCarryConstants(e), { row, rowInverse: row, column, columnInverse: column }, 0);
 			// The unit vector clears all lanes except the word's.
 			const weight = e.mul(word.weight(), e.load("unitVector"));
 			const { re, im } = e.broadcastComplex("negatedBit");
 			const value = { re: e.mul(weight, re), im: e.mul(weight, im) };
 			e.line(`let z: usize = buffer + row * rowStride + columnInGroup * ${e.complexBytes};`);
 			e.line(`let root: usize = g_pointRoots + band * g_points * ${rootBytes};`);
+			// Adds the value to the vector z in each band c, times the element (band, c) of the DFT's matrix.
 			e.block("for (let c: i32 = 0; c < g_points; c++)", () => {
 				e.storeComplex("z", add(e, e.loadComplex("z"), mul(e, e.broadcastComplex("root"), value)));
 				e.line(`z += bandStride; root += ${rootBytes};`);

@@ -60,14 +60,11 @@ interface PointPair {
 
 /** Returns Z and M by the formula above, or squares `first` if there is no second. `weight` is (1 + zeta) / 4. */
 export function pointProduct(e: Emitter, first: PointPair, second: PointPair | undefined, weight: Complex): PointPair {
-	const difference = differenceOfConjugate(e, first);
-	const d = mul(e, weight, second === undefined ? square(e, difference) : mul(e, difference, differenceOfConjugate(e, second)));
+	// Z - conj M
+	const differenceOf = ({ point, mirror }: PointPair): Complex => ({ re: e.sub(point.re, mirror.re), im: e.add(point.im, mirror.im) });
+	const difference = differenceOf(first);
+	const d = mul(e, weight, second === undefined ? square(e, difference) : mul(e, difference, differenceOf(second)));
 	return { point: productMinus(e, first.point, second?.point, d, false), mirror: productMinus(e, first.mirror, second?.mirror, d, true) };
-}
-
-/** Z - conj M */
-function differenceOfConjugate(e: Emitter, { point, mirror }: PointPair): Complex {
-	return { re: e.sub(point.re, mirror.re), im: e.add(point.im, mirror.im) };
 }
 
 function square(e: Emitter, z: Complex): Complex {

@@ -7,19 +7,20 @@
 //
 // A point can be multiplied only together with its mirror point, which has the conjugate root in both FFTs (point-product.ts). So each row of the work area
 // has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the mirror points of row j are in the
-// second half of another row, which entry j of the POLYNOMIAL record names. The emitted code uses functions of column-pass.ts, row-pass.ts and special-rows.ts.
+// second half of another row, which entry j of the POLYNOMIAL record names.
+//
+// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a matrix whose rows come in pairs that contain each other's
+// mirror points: g_pairs lists them, as two i32 each. Functions that are not defined here come from column-pass.ts, row-pass.ts and special-rows.ts.
 import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
 import { oddStageCall } from "./column-pass.ts";
 import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
-import { LEAVES, loadNode, multiplyNodes, storeNode } from "./point-product.ts";
+import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
 
 export function emitPolynomials(e: Emitter): void {
 	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same exports.
-	if (e.independentLanes) {
-		e.line("export function convolve(count: i32, oddRadix: i32, part: i32): void {}", "export function settle(): void {}");
-		return;
-	}
+	if (e.independentLanes)
+		return e.line("export function convolve(count: i32, oddRadix: i32, part: i32): void {}", "export function settle(): void {}");
 	emitCopying(e);
 	emitPointProducts(e);
 	emitTransforms(e);
@@ -37,6 +38,7 @@ export function settle(): void {
 		inverseRow(p, r, g_rowStages, 0, p);
 		inverseRow(m, mirror, g_rowStages, 1, m);
 	}
+	// With this operation, the column pass neither subtracts 2 nor multiplies by 3.
 	locateTwo(${OPERATION.square});
 	columnPass(prepareCarry(${OPERATION.square}, 0));
 }`);
@@ -65,19 +67,18 @@ function emitCopying(e: Emitter): void {
 
 /** Emits multiplyPoints(), which multiplies the nodes that start at p, and their mirror nodes that end at m, by those at p2 and m2. */
 function emitPointProducts(e: Emitter): void {
-	const nodeBytes = LEAVES.length * e.complexBytes;
 	e.block("function multiplyPoints(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void", () => {
 		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 		const quarter = e.constant(0.25);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-			e.line(`m -= ${nodeBytes}; m2 -= ${nodeBytes};`);
+			e.line(`m -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
 			const [root] = nodeTwiddles(e, "roots", rowTwiddles);
 			const points = loadNode(e, "p");
 			const mirrors = loadNode(e, "m");
 			multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
 			storeNode(e, "p", points);
 			storeNode(e, "m", mirrors);
-			e.line(`p += ${nodeBytes}; p2 += ${nodeBytes}; roots += ${TWIDDLES_BYTES};`);
+			e.line(`p += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 		});
 	});
 }
@@ -86,8 +87,8 @@ function emitPointProducts(e: Emitter): void {
 function emitTransforms(e: Emitter): void {
 	e.line(`
 /**
- * Copies \`bytes\` bytes at \`offset\` and at \`mirror\` from the slot of each coefficient into the work area. For the result it copies them back, divided by
- * \`count\`. \`polynomial\` is POLYNOMIAL.first, second or result.
+ * \`polynomial\` is POLYNOMIAL.first, second or result. For the first two, this copies \`bytes\` bytes at \`offset\` and at \`mirror\` from each coefficient's
+ * slot into the work area; a coefficient without a slot is 0. For the result it copies them back, divided by \`count\`.
  */
 function movePoints(polynomial: i32, offset: usize, mirror: usize, bytes: usize, area: usize, count: i32): void {
 	const scale = g_polynomial + ${POLYNOMIAL.scale}; const one = g_polynomial + ${POLYNOMIAL.one};
@@ -132,22 +133,22 @@ function inverseTransformPolynomial(area: usize, count: i32, oddRadix: i32, stri
 
 /** In the emitted code, `area` holds the first polynomial and later the result, and `area2` the second one. `count` is the number of coefficients. */
 function emitConvolution(e: Emitter): void {
-	const nodeBytes = LEAVES.length * e.complexBytes;
 	const { first, second, result, entries, mirror, entryBytes } = POLYNOMIAL;
 	e.line(`
 export function convolve(count: i32, oddRadix: i32, part: i32): void {
-	const nodes: i32 = g_columns / 4; const area = g_polynomialArea; const twiddleBytes: i32 = ${3 * e.complexBytes};
+	const nodes: i32 = g_columns / 4; const area = g_polynomialArea; const twiddleBytes: i32 = ${e.rowTwiddlesBytes};
 	// The work area should fit the cache. For each coefficient it has the nodes and the mirror nodes of both polynomials.
 	let nodesAtOnce: i32 = nodes;
-	while (nodesAtOnce > 1 && count * nodesAtOnce > ${POLYNOMIAL_CACHE_BYTES / 4 / nodeBytes}) nodesAtOnce = nodesAtOnce / 2;
-	const half: usize = nodesAtOnce * ${nodeBytes}; const stride: usize = 2 * half; const area2: usize = area + count * stride;
+	while (nodesAtOnce > 1 && count * nodesAtOnce > ${POLYNOMIAL_CACHE_BYTES / 4 / e.nodeBytes}) nodesAtOnce = nodesAtOnce / 2;
+	const half: usize = nodesAtOnce * ${e.nodeBytes}; const stride: usize = 2 * half; const area2: usize = area + count * stride;
+	// Each call does one part of the pairs of rows, and part 0 also the special rows.
 	const end: i32 = (part + 1) * g_pairCount / ${CONVOLVE_PARTS};
 	for (let i: i32 = part * g_pairCount / ${CONVOLVE_PARTS}; i < end; i++) {
 		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 		const rowTwiddles = rowTwiddlesOf(r) + (g_rowStages - 1) * twiddleBytes;
 		for (let node: i32 = 0; node < nodes; node += nodesAtOnce) {
-			const offset: usize = r * g_pitch + node * ${nodeBytes};
-			const mirrorOffset: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${nodeBytes};
+			const offset: usize = r * g_pitch + node * ${e.nodeBytes};
+			const mirrorOffset: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${e.nodeBytes};
 			movePoints(${first}, offset, mirrorOffset, half, area, count);
 			transformPolynomial(area, count, oddRadix, stride);
 			movePoints(${second}, offset, mirrorOffset, half, area2, count);

@@ -9,14 +9,15 @@
 // For example, 12 points form three rows whose roots have the angles 0 6 3 9, 1 7 4 10 and 2 8 5 11, in twelfths of a circle. The last two rows are a pair.
 // The first is a special row: it contains its own mirror points (special-rows.ts).
 //
-// In the emitted code, r is the index of a row, p its address, and m that of the mirror row; p2 and m2 are the same rows of the multiplier. `nextRow` is
-// prefetched, and g_NAME is the field NAME of FIELDS. A node is the part of a row on which one sub-FFT works; each stage splits it into four.
+// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror row; p2 and m2 are the same rows of the multiplier.
+// `nextRow` is an address to prefetch; callers that have none pass the row itself. g_NAME is the field NAME of FIELDS; g_pairs lists the pairs, as two i32
+// each. A node is the part of a row on which one sub-FFT works; each stage splits it into four.
 import { laneRootVectors, OPERATION } from "../kernel.ts";
 import { sub } from "./complex.ts";
 import { type Direction, loadTwiddles, mirrorTwiddles, nodeTwiddles, transformAt, transformNode, TWIDDLES_BYTES } from "./dft.ts";
 import type { Complex, Emitter } from "./emitter.ts";
 import { emitLaneMixing } from "./lane-mixing.ts";
-import { IS_SQUARING, LEAVES, loadNode, multiplyNodes, POINT_OPERATIONS, type PointOperation, storeNode } from "./point-product.ts";
+import { IS_SQUARING, loadNode, multiplyNodes, POINT_OPERATIONS, type PointOperation, storeNode } from "./point-product.ts";
 import { emitShortRows } from "./short-rows.ts";
 import { emitSpecialRows, mirrorLanes } from "./special-rows.ts";
 
@@ -36,7 +37,7 @@ export function emitRowPass(e: Emitter): void {
 	emitPairs(e);
 	emitSpecialRows(e);
 	if (hasShortRows) emitShortRows(e);
-	const shortPass = `if (${IS_SQUARING} && g_rowStages ${e.wide ? "<=" : "=="} 2) { squareShortRows(); return; }`;
+	const shortPass = `if (${IS_SQUARING} && g_rowStages ${e.avx512 ? "<=" : "=="} 2) { squareShortRows(); return; }`;
 	e.line(`
 function rowPass(operation: i32): void {
 	${hasShortRows ? shortPass : ""}
@@ -58,9 +59,9 @@ export function prepareMultiplier(): void {
 `);
 }
 
-/** The name of forwardRow() for mirror rows, whose lanes are reversed. AVX-512 needs a separate function; other kernels only use other tables. */
+/** Mirror rows have their lanes reversed. With AVX-512 this needs a variant of forwardRow(); in other kernels the table of roots does it. */
 function forwardMirrorName(e: Emitter): string {
-	return e.wide && !e.independentLanes ? "forwardMirrorRow" : "forwardRow";
+	return e.avx512 && !e.independentLanes ? "forwardMirrorRow" : "forwardRow";
 }
 
 /**
@@ -71,12 +72,12 @@ function emitRowStage(e: Emitter, direction: Direction): void {
 	const name = direction === "forward" ? "rowForwardStage" : "rowInverseStage";
 	e.block(`function ${name}(z: usize, nodes: i32, quarter: usize, roots: usize, rowTwiddles: usize): void`, () => {
 		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
-		const addressesFrom = e.multiples("quarter", 4);
+		const addressesFrom = e.stridedAddresses("quarter", 4);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 			const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 			e.line("const end: usize = z + quarter;");
 			e.block(`for (; z < end; z += ${e.complexBytes})`, () => transformAt(e, direction, addressesFrom("z"), twiddles));
-			// multiples() has declared quarter3 = 3 * quarter.
+			// stridedAddresses() has declared quarter3 = 3 * quarter.
 			e.line(`z += quarter3; roots += ${TWIDDLES_BYTES};`);
 		});
 	});
@@ -84,29 +85,28 @@ function emitRowStage(e: Emitter, direction: Direction): void {
 
 /**
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of four vectors. p moves forward through a row, and m
- * backward from the end of the mirror row. With isOwnMirror it is for the second special row, whose mirror points also need their lanes reversed.
+ * backward from the end of the mirror row. With isOwnMirror, p and m are the two ends of special row 1, whose mirror points are in reversed lanes.
  */
 function emitLastStage(e: Emitter, operation: PointOperation, isOwnMirror = false): void {
-	const nodeBytes = LEAVES.length * e.complexBytes;
 	const isProduct = operation === "multiply";
 	const name = `row${isProduct ? "Multiply" : "Square"}${isOwnMirror ? "Within" : ""}`;
 	e.block(`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`, () => {
 		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
-		const quarter = e.constant(0.25);
+		const oneQuarter = e.constant(0.25);
 		const toMirrorLanes = isOwnMirror ? mirrorLanes(e, 1) : undefined;
-		const aligned = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
+		const matchLanes = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-			e.line(`m -= ${nodeBytes};`);
-			if (isProduct) e.line(`m2 -= ${nodeBytes};`);
+			e.line(`m -= ${e.nodeBytes};`);
+			if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
 			const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 			const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
-			const mirrors = transformNode(e, "forward", aligned(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
+			const mirrors = transformNode(e, "forward", matchLanes(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
 			const multiplier = isProduct ? { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") } : undefined;
-			multiplyNodes(e, { points, mirrors }, multiplier, quarter, twiddles[0]);
+			multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
 			storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
-			storeNode(e, "m", aligned(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
-			e.line(`p += ${nodeBytes}; roots += ${TWIDDLES_BYTES};`);
-			if (isProduct) e.line(`p2 += ${nodeBytes};`);
+			storeNode(e, "m", matchLanes(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
+			e.line(`p += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
+			if (isProduct) e.line(`p2 += ${e.nodeBytes};`);
 		});
 	});
 }
@@ -121,9 +121,7 @@ function emitRowSubtraction(e: Emitter): void {
 	});
 }
 
-/** Emits the transforms of whole rows from their stages. */
 function emitWholeRows(e: Emitter): void {
-	const twiddleBytes = 3 * e.complexBytes;
 	const forwardRow = (name: string, mixLanes: string): string => `
 /** Mixes the lanes of row r and does its first \`stages\` radix-4 stages. */
 function ${name}(p: usize, r: i32, stages: i32, nextRow: usize): void {
@@ -135,29 +133,29 @@ function ${name}(p: usize, r: i32, stages: i32, nextRow: usize): void {
 	else unmixLanes(p, g_columns, laneRootsOf(r), nextRow);`;
 	e.line(`
 function laneRootsOf(r: i32): usize { return g_laneRoots + r * ${laneRootVectors(e.lanes) * e.complexBytes}; }
-function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages * ${twiddleBytes}; }
+function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages * ${e.rowTwiddlesBytes}; }
 
 /** Does the next \`stages\` stages for the node at p, which has \`columns\` vectors and the index \`node\` among the nodes of its size. */
 function forwardNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
 	let quarter: usize = columns / 4 * ${e.complexBytes}; let nodes: i32 = 1;
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
 		rowForwardStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
-		for (let i: i32 = 0; i < 4; i++) forwardNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${twiddleBytes});
+		for (let i: i32 = 0; i < 4; i++) forwardNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${e.rowTwiddlesBytes});
 	} else for (let s: i32 = 0; s < stages; s++) {
 		rowForwardStage(p, nodes, quarter, g_rowRoots + node * nodes * ${TWIDDLES_BYTES}, rowTwiddles);
-		rowTwiddles += ${twiddleBytes}; nodes = nodes * 4; quarter = quarter / 4;
+		rowTwiddles += ${e.rowTwiddlesBytes}; nodes = nodes * 4; quarter = quarter / 4;
 	}
 }
 /** The inverse of forwardNode(), times 4 for each stage. */
 function inverseNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
 	let quarter: usize = columns / 4 * ${e.complexBytes};
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
-		for (let i: i32 = 0; i < 4; i++) inverseNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${twiddleBytes});
+		for (let i: i32 = 0; i < 4; i++) inverseNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${e.rowTwiddlesBytes});
 		rowInverseStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 	} else {
-		let nodes: i32 = 1 << (2 * stages); quarter = quarter * 4 / nodes; rowTwiddles += stages * ${twiddleBytes};
+		let nodes: i32 = 1 << (2 * stages); quarter = quarter * 4 / nodes; rowTwiddles += stages * ${e.rowTwiddlesBytes};
 		for (let s: i32 = 0; s < stages; s++) {
-			rowTwiddles -= ${twiddleBytes}; nodes = nodes / 4;
+			rowTwiddles -= ${e.rowTwiddlesBytes}; nodes = nodes / 4;
 			rowInverseStage(p, nodes, quarter, g_rowRoots + node * nodes * ${TWIDDLES_BYTES}, rowTwiddles);
 			quarter = quarter * 4;
 		}
@@ -172,7 +170,6 @@ function inverseRow(p: usize, r: i32, stages: i32, mirrored: i32, nextRow: usize
 }`);
 }
 
-/** Emits processPair(), which squares or multiplies the rows of a pair. */
 function emitPairs(e: Emitter): void {
 	e.line(`
 /** Returns the address of row r of the multiplier. For OPERATION.multiplyDifference, the row is first computed at \`target\`. */
@@ -202,7 +199,7 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 		p2 = multiplierRow(r, operation, g_scratch);
 		m2 = multiplierRow(mirror, operation, g_scratch + bytes);
 	}
-	rowProduct(operation, p, m + bytes, p2, m2 + bytes, g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + stages * ${3 * e.complexBytes});
+	rowProduct(operation, p, m + bytes, p2, m2 + bytes, g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes});
 	// The forward transform prefetched the first half of the next rows.
 	inverseRow(p, r, stages, 0, nextRow + half);
 	inverseRow(m, mirror, stages, 1, nextMirror + half);

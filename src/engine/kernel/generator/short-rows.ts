@@ -1,22 +1,23 @@
-// Emits squareShortRows(), the middle of a squaring in machine code if the rows of the FFT's matrix have only 4 or 16 complex vectors. It computes the same
-// as the general row pass (row-pass.ts), with fewer loads, stores and calls. Each row goes through these steps:
+// Emits squareShortRows(), a faster replacement for the row pass (row-pass.ts) in short FFTs, for machine code only. The FFT's data is a matrix of complex
+// vectors. If its rows have only 4 or 16 of them, the loads, stores and calls of the general code cost too much. Each row goes through the same steps:
 //
 //   mix the lanes (the FFT stage across a vector) -> one or two radix-4 stages -> square each point -> inverse stages -> unmix the lanes
 //
-// Squaring a point needs its mirror point, which has the conjugate root and is in the row's mirror row. Only row 0 and at most one other "special" row
-// contain their own. With AVX-512, a row of 4 vectors and its mirror row stay in registers throughout. Rows of 16 call functions for their stages, because
-// the code must fit the processor's cache of decoded instructions. A node is four successive vectors, its leaves.
+// Squaring a point needs its mirror point, the one with the conjugate root. Rows come in pairs that contain each other's mirror points; only row 0 and at
+// most one other "special" row contain their own. A node is four successive vectors, its leaves. With AVX-512, a pair of rows of 4 vectors stays in
+// registers throughout. Rows of 16 call functions for their stages, because the code must fit the processor's cache of decoded instructions.
 //
-// In the emitted code, r is the index of a row, p its address, and m that of the mirror row. g_NAME is the field NAME of FIELDS (../kernel.ts).
+// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of its mirror row. g_pairs lists the pairs, as two i32 each. All
+// g_ variables are described in FIELDS (../kernel.ts).
 import { type Direction, loadTwiddles, mirrorTwiddles, nodeTwiddles, transformNode, type Twiddles, TWIDDLES_BYTES } from "./dft.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import { laneMixer, type LaneMixer } from "./lane-mixing.ts";
 import { LEAVES, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
 import { firstLaneReplacer, mirrorLanes } from "./special-rows.ts";
 
-/** With AVX2, only rows of 16 vectors have such code. */
+/** With AVX2, rows of 4 vectors use the general row pass. */
 export function emitShortRows(e: Emitter): void {
-	if (!e.wide) return emitRowsOfSixteen(e, "squareShortRows");
+	if (!e.avx512) return emitRowsOfSixteen(e, "squareShortRows");
 	emitPairsOfFour(e);
 	for (const count of [1, 2]) emitSpecialRowsOfFour(e, count);
 	emitRowsOfSixteen(e, "squareRowsOfSixteen");
@@ -34,7 +35,7 @@ function mixNode(e: Emitter, mixer: LaneMixer, direction: Direction, node: Compl
 	return e.interleave(node.map((z) => () => mixer.mix(z, loaded)));
 }
 
-/** Squares each row of 4 together with its mirror row. The row is a single node, so the row's twiddles (rowTwiddles) are all that it needs. */
+/** Emits the loop over all pairs of rows of 4 vectors. Such a row is a single node, so it has only one radix-4 stage. */
 function emitPairsOfFour(e: Emitter): void {
 	e.block("function squarePairsOfFour(): void", () => {
 		const mixer = laneMixer(e);
@@ -60,7 +61,7 @@ function emitPairsOfFour(e: Emitter): void {
 	});
 }
 
-/** Squares `count` special rows of 4: row 0 alone, or both, interleaved. */
+/** Emits the function for a matrix with `count` special rows of 4 vectors: row 0 alone, or two rows whose operations are interleaved. */
 function emitSpecialRowsOfFour(e: Emitter, count: number): void {
 	e.block(`function squareSpecialRowsOfFour${count}(): void`, () => {
 		const mixer = laneMixer(e);
@@ -75,7 +76,7 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
 	const p = e.pointer(`g_main + ${row} * g_pitch`);
 	const roots = e.pointer(`laneRootsOf(${row})`);
-	const weights = e.pointer(`g_specialWeights + ${special * LEAVES.length * e.complexBytes}`);
+	const weights = e.pointer(`g_specialWeights + ${special * e.nodeBytes}`);
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));
 	const points = transformNode(e, "forward", mixNode(e, mixer, "forward", loadNode(e, p), roots), twiddles);
@@ -83,7 +84,7 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 	const squares = LEAVES.map((leaf) => {
 		const mirror = toMirrorLanes(at(points, 3 - leaf));
 		const weight = e.loadComplex(weights, leaf * 2 * e.lanes);
-		// In lane 0 of row 0, the points 1 and -1 are their own mirror points, and i and -i are each other's.
+		// In lane 0 of row 0, the leaves have the roots 1, -1, i and -i. The first two are their own mirror points, and the last two are each other's.
 		const firstLaneMirror = at(points, at([0, 1, 3, 2], leaf));
 		const pair = { point: at(points, leaf), mirror: special === 1 ? mirror : replaceFirst(mirror, firstLaneMirror) };
 		return pointProduct(e, pair, undefined, weight).point;
@@ -91,14 +92,18 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 	storeNode(e, p, mixNode(e, mixer, "inverse", transformNode(e, "inverse", squares, twiddles), roots));
 }
 
-/** The outer stage splits a row of 16 into four nodes. Functions of row-pass.ts then do the inner stage and the squares, except for row 0. */
+/**
+ * A row of 16 vectors has two radix-4 stages. The outer one splits it into four nodes. The inner one, the squares and the inverse inner stage are done by
+ * rowSquare() for a pair and by rowSquareWithin() for special row 1 (both from row-pass.ts), and by squareFirstRow() for row 0. The last argument of
+ * mixLanes() and unmixLanes() is an address to prefetch: each call fetches half a row of the next pair.
+ */
 function emitRowsOfSixteen(e: Emitter, name: string): void {
 	emitOuterStage(e, "forward");
 	emitOuterStage(e, "inverse");
 	emitFirstRow(e);
 	const rowBytes = 16 * e.complexBytes;
-	const half = 8 * e.complexBytes;
-	const innerTwiddles = `g_rowRoots, rowTwiddles + ${3 * e.complexBytes}`;
+	const halfRowBytes = rowBytes / 2;
+	const innerTwiddles = `g_rowRoots, rowTwiddles + ${e.rowTwiddlesBytes}`;
 	e.line(`
 function ${name}(): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
@@ -116,12 +121,12 @@ function ${name}(): void {
 		const m = g_main + mirror * g_pitch; const mirrorRoots = laneRootsOf(mirror); const mirrorRowTwiddles = rowTwiddlesOf(mirror);
 		const nextRow: usize = g_main + load<i32>(next) * g_pitch; const nextMirror: usize = g_main + load<i32>(next, 4) * g_pitch;
 		mixLanes(p, 16, roots, nextRow);
-		${e.wide ? "mixLanesMirrored" : "mixLanes"}(m, 16, mirrorRoots, nextMirror);
+		${e.avx512 ? "mixLanesMirrored" : "mixLanes"}(m, 16, mirrorRoots, nextMirror);
 		forwardOuterStage(p, rowTwiddles); forwardOuterStage(m, mirrorRowTwiddles);
 		rowSquare(p, m + ${rowBytes}, 0, 0, 4, ${innerTwiddles});
 		inverseOuterStage(p, rowTwiddles); inverseOuterStage(m, mirrorRowTwiddles);
-		unmixLanes(p, 16, roots, nextRow + ${half});
-		unmixLanesMirrored(m, 16, mirrorRoots, nextMirror + ${half});
+		unmixLanes(p, 16, roots, nextRow + ${halfRowBytes});
+		unmixLanesMirrored(m, 16, mirrorRoots, nextMirror + ${halfRowBytes});
 	}
 }`);
 }
@@ -144,18 +149,17 @@ function emitOuterStage(e: Emitter, direction: Direction): void {
  * lanes, and are found through the table specialMirrors. So all points are first computed into the buffer `points`, and squared in a second loop.
  */
 function emitFirstRow(e: Emitter): void {
-	const nodeBytes = LEAVES.length * e.complexBytes;
 	e.block("function squareFirstRow(p: usize, points: usize, rowTwiddles: usize): void", () => {
 		const replaceFirst = firstLaneReplacer(e);
 		const toMirrorLanes = mirrorLanes(e, 0);
 		e.line("let from: usize = p; let node: usize = points;");
 		emitNodeLoop(e, (twiddles) => {
 			storeNode(e, "node", transformNode(e, "forward", loadNode(e, "from"), twiddles));
-			e.line(`from += ${nodeBytes}; node += ${nodeBytes};`);
+			e.line(`from += ${e.nodeBytes}; node += ${e.nodeBytes};`);
 		});
 		e.line("let mirrorNode: usize = node; let mirrors: usize = g_specialMirrors; let weights: usize = g_specialWeights; node = points;");
 		emitNodeLoop(e, (twiddles) => {
-			e.line(`mirrorNode -= ${nodeBytes};`);
+			e.line(`mirrorNode -= ${e.nodeBytes};`);
 			const values = loadNode(e, "node");
 			const mirrorValues = loadNode(e, "mirrorNode");
 			const squares = LEAVES.map((leaf) => () => {
@@ -165,17 +169,18 @@ function emitFirstRow(e: Emitter): void {
 				return pointProduct(e, { point: at(values, leaf), mirror }, undefined, weight).point;
 			});
 			storeNode(e, "p", transformNode(e, "inverse", e.interleave(squares), twiddles));
-			e.line(`node += ${nodeBytes}; p += ${nodeBytes}; weights += ${nodeBytes}; mirrors += ${LEAVES.length * e.lanes * 4};`);
+			e.line(`node += ${e.nodeBytes}; p += ${e.nodeBytes}; weights += ${e.nodeBytes}; mirrors += ${LEAVES.length * e.lanes * 4};`);
 		});
 	});
 }
 
 /** Emits a loop over the four nodes of a row of 16. `emitNode` receives the twiddles of a node. */
 function emitNodeLoop(e: Emitter, emitNode: (twiddles: Twiddles) => void): void {
+	const innerTwiddles = e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`);
 	const roots = e.newName();
-	e.line(`const inner${roots} = rowTwiddles + ${3 * e.complexBytes}; let ${roots}: usize = g_rowRoots;`);
+	e.line(`let ${roots}: usize = g_rowRoots;`);
 	e.block("for (let n: i32 = 0; n < 4; n++)", () => {
-		emitNode(nodeTwiddles(e, roots, loadTwiddles(e, `inner${roots}`)));
+		emitNode(nodeTwiddles(e, roots, loadTwiddles(e, innerTwiddles)));
 		e.line(`${roots} += ${TWIDDLES_BYTES};`);
 	});
 }

@@ -1,5 +1,5 @@
 // Emits processSpecialRows(), a special case of the row pass (row-pass.ts), which transforms each row of the FFT's matrix, squares it and transforms it back.
-// Squaring the point at the root zeta needs its mirror point at conj(zeta). That is usually in another row, but one or two special rows contain their own:
+// Squaring the point at the root zeta needs its mirror point at conj(zeta). It is usually in another row, but one or two special rows are their own mirrors:
 //
 //   s = 0   row 0, a polynomial modulo y^n - 1. Points 0 and 1 are their own mirrors. Each octave (points 2-3, 4-7, 8-15 ...) is its own mirror in reverse.
 //   s = 1   the row modulo y^n + 1, if the number of rows is even. The whole row is its own mirror in reverse.
@@ -7,20 +7,16 @@
 // The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and the kernel first copies all
 // mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
 //
-// In the emitted code, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier. g_NAME is the
-// field NAME of FIELDS (../kernel.ts). row-pass.ts emits forwardRow(), inverseRow() and the other functions that are not defined here.
+// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier.
+// g_NAME is the field NAME of FIELDS (../kernel.ts). row-pass.ts emits forwardRow(), inverseRow() and the other functions that are not defined here.
 import { CONSTANTS } from "../kernel.ts";
 import { mapParts } from "./complex.ts";
 import { transformNode, TWIDDLES_BYTES } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
-import { IS_SQUARING, LEAVES, loadNode, POINT_OPERATIONS, type PointOperation, pointProduct, storeNode } from "./point-product.ts";
+import { IS_SQUARING, loadNode, POINT_OPERATIONS, type PointOperation, pointProduct, storeNode } from "./point-product.ts";
 
 export function emitSpecialRows(e: Emitter): void {
-	if (e.independentLanes) emitRowsOfIndependentLanes(e);
-	else emitRowsOfOneResidue(e);
-}
-
-function emitRowsOfOneResidue(e: Emitter): void {
+	if (e.independentLanes) return emitRowsOfIndependentLanes(e);
 	if (e.native) emitVectorGathering(e);
 	else emitIndexedGathering(e);
 	for (const operation of POINT_OPERATIONS) emitSpecialPoints(e, operation);
@@ -29,7 +25,7 @@ function emitRowsOfOneResidue(e: Emitter): void {
 		if (${IS_SQUARING} && s == 1 && g_rowStages > 1) {
 			const stages = g_rowStages - 1;
 			forwardRow(p, r, stages, p);
-			rowSquareWithin(p, p + bytes, 0, 0, g_columns / 8, g_rowRoots, rowTwiddlesOf(r) + stages * ${3 * e.complexBytes});
+			rowSquareWithin(p, p + bytes, 0, 0, g_columns / 8, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes});
 			inverseRow(p, r, stages, 0, p);
 			continue;
 		}`;
@@ -58,7 +54,7 @@ function emitIndexedGathering(e: Emitter): void {
 	const copyLane = (lane: number): string => `
 		const m${lane} = p + load<u32>(mirrors, ${lane * 4});
 		store<f64>(target, load<f64>(m${lane}), ${lane * BYTES_PER_DOUBLE});
-		store<f64>(target, load<f64>(m${lane}, ${e.lanes * BYTES_PER_DOUBLE}), ${(e.lanes + lane) * BYTES_PER_DOUBLE});`;
+		store<f64>(target, load<f64>(m${lane}, ${e.vectorBytes}), ${(e.lanes + lane) * BYTES_PER_DOUBLE});`;
 	e.line(`
 function gatherMirror(p: usize, s: i32, target: usize): void {
 	let mirrors: usize = g_specialMirrors + s * g_columns * ${e.lanes * 4};
@@ -93,7 +89,7 @@ function gatherMirror(p: usize, s: i32, target: usize): void {
 
 /** Returns a function that moves the mirror points in a vector of special row 0 or 1 to the lanes of their points. For machine code only. */
 export function mirrorLanes(e: Emitter, special: number): (z: Complex) => Complex {
-	if (e.wide) {
+	if (e.avx512) {
 		const lanes = e.load("g_constants", CONSTANTS.mirrorLanes + special * e.lanes);
 		return (z) => mapParts(z, (part) => e.operation("permute", lanes, part));
 	}
@@ -104,7 +100,7 @@ export function mirrorLanes(e: Emitter, special: number): (z: Complex) => Comple
 
 /** Returns a function that replaces lane 0 of z by lane 0 of `source`. For machine code only. */
 export function firstLaneReplacer(e: Emitter): (z: Complex, source: Complex) => Complex {
-	const mask = e.wide ? e.constantMask(1) : undefined;
+	const mask = e.avx512 ? e.constantMask(1) : undefined;
 	const replace = (vector: Vector, source: Vector) =>
 		mask === undefined ? e.operation("replaceFirstLane", vector, source) : e.where(mask, vector, "copy", source);
 	return (z, source) => ({ re: replace(z.re, source.re), im: replace(z.im, source.im) });
@@ -130,19 +126,18 @@ function emitSpecialPoints(e: Emitter, operation: PointOperation): void {
  */
 function emitRowsOfIndependentLanes(e: Emitter): void {
 	for (const operation of POINT_OPERATIONS) emitFirstNode(e, operation);
-	const nodeBytes = LEAVES.length * e.complexBytes;
 	e.line(`
 function processOctaves(operation: i32, p: usize, p2: usize, rowTwiddles: usize): void {
 	if (${IS_SQUARING}) squareFirstNode(p, 0); else multiplyFirstNode(p, p2);
 	for (let first: i32 = 1; first < g_columns / 4; first = first * 2) {
-		const start: usize = first * ${nodeBytes}; const end: usize = 2 * start;
+		const start: usize = first * ${e.nodeBytes}; const end: usize = 2 * start;
 		rowProduct(operation, p + start, p + end, p2 + start, p2 + end, max(1, first / 2), g_rowRoots + first * ${TWIDDLES_BYTES}, rowTwiddles);
 	}
 }
 function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * ${e.complexBytes}; const stages = g_rowStages - 1;
 	for (let s: i32 = 0; s < g_specialRows; s++) {
-		const r = specialRow(s); const rowTwiddles = rowTwiddlesOf(r) + stages * ${3 * e.complexBytes};
+		const r = specialRow(s); const rowTwiddles = rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes};
 		const p = g_main + r * g_pitch; const p2 = multiplierRow(r, operation, g_scratch);
 		forwardRow(p, r, stages, p);
 		if (s == 0) processOctaves(operation, p, p2, rowTwiddles);
@@ -153,7 +148,7 @@ function processSpecialRows(operation: i32): void {
 `);
 }
 
-/** Emits the products of node 0 of row 0, with the points 1, -1, i and -i. 1 and -1 are their own mirror points; i and -i are each other's. */
+/** Emits the products of node 0 of row 0, whose points have the roots 1, -1, i and -i. The first two are their own mirrors, the last two each other's. */
 function emitFirstNode(e: Emitter, operation: PointOperation): void {
 	e.block(`function ${operation}FirstNode(p: usize, p2: usize): void`, () => {
 		const points = transformNode(e, "forward", loadNode(e, "p"));
@@ -164,6 +159,7 @@ function emitFirstNode(e: Emitter, operation: PointOperation): void {
 			points[mirror] = product.mirror;
 			points[leaf] = product.point;
 		};
+		// The weights are (1 + zeta) / 4 for zeta = 1, -1 and i.
 		multiply(0, 0, { re: 0.5, im: 0 });
 		multiply(1, 1, { re: 0, im: 0 });
 		multiply(2, 3, { re: 0.25, im: 0.25 });

@@ -1,5 +1,6 @@
-// Emits the "turn": the point in the column pass (column-pass.ts) where one squaring's inverse FFT ends and the next one's forward FFT begins. The rows of
-// the data form T bands, and the outermost stage of the FFT is a DFT of T points, one from each band. So the emitted code does this, in registers:
+// Emits the "turn": the part of the column pass (column-pass.ts) where one squaring's inverse FFT ends and the next one's forward FFT begins. The data is a
+// matrix of complex vectors (../kernel.ts), whose rows form T bands. The outermost stage of the FFT is a DFT of T points, one from each band. So the
+// emitted AssemblyScript does this, in registers:
 //
 //   for each row of a band, for each column:
 //     load T complex vectors, one from each band, and do the inverse DFT     now the real parts are the even words, the imaginary parts the odd ones
@@ -8,20 +9,20 @@
 //
 // Each lane of a row holds successive words, so a carry goes to the same lane of the next column. Each T and each mode gets a function of its own.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, longestWithTabledWeights, NARROW_GROUP_COLUMNS } from "../kernel.ts";
-import { type CarryConstants, loadCarryConstants, type Weights, wordSteps } from "./carry.ts";
+import { type CarryConstants, carrySteps, loadCarryConstants, type Weights } from "./carry.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * The whole turn and its parts. "points" are the outputs of the forward DFT, and "digits" are the words as integers without weights. `close` and `open` are
- * the two halves for a column whose incoming carries are not yet known. `load` and `read` let the host write and read a number.
+ * The whole turn and its parts, with the form of the data before and after: "points" are outputs of the forward DFT, "digits" the words as plain integers.
+ * A column whose incoming carries are not known yet gets `close` first, and `open` when they are. `load` and `read` let the host write and read a number.
  */
 const MODES = {
-	turn: { from: "points", to: "points", carries: true },
-	close: { from: "points", to: "digits", carries: true },
-	open: { from: "digits", to: "points", carries: true },
-	load: { from: "digits", to: "points", carries: false },
-	read: { from: "points", to: "digits", carries: false },
+	turn: { from: "points", to: "points", carries: true, measuresRoundOff: true },
+	close: { from: "points", to: "digits", carries: true, measuresRoundOff: true },
+	open: { from: "digits", to: "points", carries: true, measuresRoundOff: false },
+	load: { from: "digits", to: "points", carries: false, measuresRoundOff: false },
+	read: { from: "points", to: "digits", carries: false, measuresRoundOff: false },
 } as const;
 
 /** One of the emitted functions. */
@@ -40,25 +41,28 @@ interface Column {
 	readonly constants: CarryConstants;
 	/** A variable for the largest round-off error, in the modes that measure it. */
 	readonly roundOff: Vector | undefined;
-	/** With checkAll: 1 or 3, by which the words are multiplied. */
+	/** With checkAll: the factor for the words, which is 3 in some steps of computing a power of 3, and otherwise 1. */
 	readonly factor?: Vector | undefined;
 	/** For each band, a variable with the carry (in the modes that carry), and the address of the complex vector. */
 	readonly carries: readonly Vector[];
 	readonly addresses: readonly string[];
 }
 
-/** The functions process `columns` columns, starting at `buffer`. columnWeights and flags point to the table entries of the first one. */
+/**
+ * The functions process `columns` columns, starting at `buffer`. The strides are the bytes to the next row, band, and row of flags. `carries` has a vector
+ * for each row. columnWeights and flags point to the first column's entries in the tables that carry.ts needs.
+ */
 const PARAMETERS =
 	"buffer: usize, columns: i32, rowStride: usize, bandStride: usize, carries: usize, columnWeights: usize, flags: usize, flagStride: usize";
 const ARGUMENTS = PARAMETERS.replaceAll(/: \w+/g, "");
 
-/** Emits turnColumns(), closeColumns() and so on, and for machine code turnShort(). Each calls the function for the transform's T. */
+/** Emits all variants, and functions that choose the variant for the transform at run time: turnColumns(), closeColumns() and so on, and turnShort(). */
 export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
 	const longestTabled = longestWithTabledWeights(e);
 	const switchByPoints = (call: (points: number) => string): string =>
 		`switch (g_points) { ${pointCounts.map((points) => `case ${points}: ${call(points)}; break;`).join("\n")} }`;
 	for (const mode of Object.keys(MODES) as Turn["mode"][]) {
-		for (const checkAll of measuresRoundOff(mode) ? [false, true] : [false]) {
+		for (const checkAll of MODES[mode].measuresRoundOff ? [false, true] : [false]) {
 			const hasTabled = longestTabled > 0 && MODES[mode].carries;
 			for (const isTabled of hasTabled ? [true, false] : [false])
 				for (const points of pointCounts) emitTurn(e, { points, mode, checkAll, isTabled });
@@ -73,10 +77,6 @@ export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
 	e.block("function turnShort(): void", () => e.line(switchByPoints((points) => `turnShort${points}()`)));
 }
 
-function measuresRoundOff(mode: Turn["mode"]): boolean {
-	return mode === "turn" || mode === "close";
-}
-
 function turnName({ points, mode, checkAll, isTabled }: Turn): string {
 	return `${mode}${points}${checkAll ? "All" : ""}${isTabled ? "Tabled" : ""}`;
 }
@@ -84,15 +84,14 @@ function turnName({ points, mode, checkAll, isTabled }: Turn): string {
 /** Emits the loops over the rows of a band and over the columns. The pointers z, column, flag and weights advance from column to column. */
 function emitTurn(e: Emitter, turn: Turn): void {
 	const { points, mode, checkAll, isTabled } = turn;
-	const vectorBytes = e.lanes * BYTES_PER_DOUBLE;
 	e.block(`function ${turnName(turn)}(${PARAMETERS}): void`, () => {
 		const constants = loadCarryConstants(e);
-		const roundOff = measuresRoundOff(mode) ? e.variable(e.load("g_roundOff")) : undefined;
+		const roundOff = MODES[mode].measuresRoundOff ? e.variable(e.load("g_roundOff")) : undefined;
 		const factorAddress = `g_constants + ${BYTES_PER_DOUBLE} * (${CONSTANTS.oneAndThree} + tripled)`;
 		const factor = checkAll ? e.broadcast(e.pointer(factorAddress)) : undefined;
-		e.line(`const rows: i32 = g_rows / ${points}; const carryStride: usize = rows * ${vectorBytes};`);
-		const addressesFrom = e.multiples("bandStride", points);
-		const carryAddressesFrom = e.multiples("carryStride", MODES[mode].carries ? points : 0);
+		e.line(`const rows: i32 = g_rows / ${points}; const carryStride: usize = rows * ${e.vectorBytes};`);
+		const addressesFrom = e.stridedAddresses("bandStride", points);
+		const carryAddressesFrom = e.stridedAddresses("carryStride", MODES[mode].carries ? points : 0);
 		e.line("const flagTables: usize = g_flagTables; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;");
 		e.withHoistedConstants(() =>
 			e.block("for (let r: i32 = 0; r < rows; r++)", () => {
@@ -100,14 +99,14 @@ function emitTurn(e: Emitter, turn: Turn): void {
 				const carries = carryAddresses.map((address) => e.variable(e.load(address)));
 				e.line("let z: usize = buffer; let column: usize = columnWeights; let flag: usize = flags;");
 				// For each FLAG_BYTES of flags, the table of weights has 4 vectors.
-				if (isTabled) e.line(`let weights: usize = g_wordWeights + (flags - g_flags) * ${(4 * vectorBytes) / FLAG_BYTES};`);
+				if (isTabled) e.line(`let weights: usize = g_wordWeights + (flags - g_flags) * ${(4 * e.vectorBytes) / FLAG_BYTES};`);
 				e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 					emitColumn(e, turn, { constants, roundOff, factor, carries, addresses: addressesFrom("z") });
 					e.line(`z += ${e.complexBytes}; column += ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; flag += ${points * FLAG_BYTES};`);
-					if (isTabled) e.line(`weights += ${points * 4 * vectorBytes};`);
+					if (isTabled) e.line(`weights += ${points * 4 * e.vectorBytes};`);
 				});
 				carryAddresses.forEach((address, band) => e.store(address, at(carries, band)));
-				e.line(`buffer += rowStride; flags += flagStride; rowCarries += ${vectorBytes}; rowWeights += ${2 * points * vectorBytes};`);
+				e.line(`buffer += rowStride; flags += flagStride; rowCarries += ${e.vectorBytes}; rowWeights += ${2 * points * e.vectorBytes};`);
 			}),
 		);
 		if (roundOff !== undefined) e.store("g_roundOff", roundOff);
@@ -116,21 +115,21 @@ function emitTurn(e: Emitter, turn: Turn): void {
 
 /** Emits the body of these loops, for T complex vectors. */
 function emitColumn(e: Emitter, { mode, checkAll, isTabled }: Turn, { constants, roundOff, factor, carries, addresses }: Column): void {
-	// Prefetches the column that is NARROW_GROUP_COLUMNS further on. With AVX-512, long transforms have groups of this width, so it is in the next group.
+	// With AVX-512, long transforms work on groups of NARROW_GROUP_COLUMNS columns, so this prefetches the next group.
 	if (mode === "turn" && !e.independentLanes && !isTabled)
 		for (const address of addresses) e.prefetch(address, NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
 	const loadWeights = isTabled ? tabledWeights(e) : factoredWeights(e);
 	/** Does the work between the two DFTs for the vector of one band. */
 	const convert = ({ re, im }: Complex, band: number): Complex => {
 		const weights = loadWeights(band);
-		const even = wordSteps(e, constants, at(weights, 0), band * FLAG_BYTES);
-		const odd = wordSteps(e, constants, at(weights, 1), band * FLAG_BYTES + 2);
-		const weighted = (first: Vector, second: Vector): Complex => ({ re: e.mul(first, even.weight()), im: e.mul(second, odd.weight()) });
+		const even = carrySteps(e, constants, at(weights, 0), band * FLAG_BYTES);
+		const odd = carrySteps(e, constants, at(weights, 1), band * FLAG_BYTES + 2);
+		const weighted = (a: Vector, b: Vector): Complex => ({ re: e.mul(a, even.weight()), im: e.mul(b, odd.weight()) });
 		if (mode === "load") return weighted(re, im);
 		if (mode === "read") return { re: even.round(e.mul(re, constants.readScale)), im: odd.round(e.mul(im, constants.readScale)) };
 		const carry = at(carries, band);
 		if (mode === "open") {
-			// The carry stops at the odd word, which takes all that is left of it. Carries are stored plus `magic`.
+			// The incoming carry goes no further than the odd word, which absorbs the rest of it. A carry c is stored as c + magic.
 			const first = even.addCarry(re, carry);
 			return weighted(first.digit, e.add(im, e.sub(first.carry, constants.magic)));
 		}
@@ -157,14 +156,14 @@ function emitShortTurn(e: Emitter, points: number): void {
 		const roundOff = e.variable(e.load("g_roundOff"));
 		const outgoing = range(points).map(() => e.variable(constants.magic));
 		e.line("const pitch = g_pitch;");
-		if (!e.wide) e.line("const flagTables = g_flagTables;");
-		const addressesFrom = e.multiples("pitch", points);
+		if (!e.avx512) e.line("const flagTables = g_flagTables;");
+		const addressesFrom = e.stridedAddresses("pitch", points);
 		const emit = (mode: Turn["mode"], carries: readonly Vector[]) =>
 			emitColumn(e, { points, mode, checkAll: false, isTabled: true }, { constants, roundOff, carries, addresses: addressesFrom("z") });
 		e.line("let z: usize = g_main; let flag: usize = g_flags; let weights: usize = g_wordWeights;");
 		emit("close", outgoing);
 		e.block("for (let v: i32 = 1; v < g_columns; v++)", () => {
-			e.line(`z += ${e.complexBytes}; flag += ${points * FLAG_BYTES}; weights += ${points * 4 * e.lanes * BYTES_PER_DOUBLE};`);
+			e.line(`z += ${e.complexBytes}; flag += ${points * FLAG_BYTES}; weights += ${points * 4 * e.vectorBytes};`);
 			emit("turn", outgoing);
 		});
 		e.line("z = g_main; flag = g_flags; weights = g_wordWeights;");

@@ -23,7 +23,7 @@ export interface ScalarCode {
 
 /** Where a block can keep its vectors and masks. */
 export interface Storage {
-	/** Vector and mask registers that the block may use freely, taken from the end. */
+	/** Vector and mask registers that are not homes, so that the block may use them freely. */
 	readonly registers: readonly number[];
 	readonly masks: readonly number[];
 	/** The register or spill slot of each vector and mask that has a home. */
@@ -31,7 +31,6 @@ export interface Storage {
 	readonly slots: Slots;
 }
 
-/** Hands out the numbers of spill slots. */
 export class Slots {
 	readonly #free: number[] = [];
 	count = 0;
@@ -140,7 +139,7 @@ class Allocator {
 		}
 	}
 
-	/** Loads the value now only if it has a home, or if memory may have changed when it is used. */
+	/** Records where the value is, so that it can be loaded when it is used. It is loaded now if it has a home, or if the memory may change before then. */
 	#delayLoad(step: Extract<Step, { kind: "load" }>): void {
 		const { target } = step;
 		const location = locationOf(step);
@@ -207,7 +206,7 @@ class Allocator {
 		// One operand may stay in memory; the others are loaded.
 		const inMemory = sources.find((each) => occursOnce(each) && this.#registerOf(each) === undefined && this.#mayStayInMemory(each));
 		for (const each of sources) if (each !== inMemory) this.#toRegister(each);
-		// A variable that is multiplied by itself must not be overwritten before it is read.
+		// In x := x * x + c, the result cannot be built in x's home register: copying c there would destroy x.
 		const home = a === b && a === target ? undefined : this.#homeRegister(target);
 		const mayOverwrite = (each: string): boolean =>
 			each !== inMemory && occursOnce(each) && (home === undefined ? this.#isLastUse(each) : this.#registerOf(each) === home);
@@ -286,7 +285,7 @@ class Allocator {
 	#allocateRegister(): number {
 		const free = this.#freeRegisters.pop();
 		if (free !== undefined) return free;
-		// The current step counts as well, because it may still read the value.
+		// The distance to the next read. The search starts at the current step, which may still read the value.
 		const distanceOf = (name: string): number =>
 			(this.#block.nextRead(name, this.#step - 1) - this.#step + 1) * (this.#needsNoSpill(name) ? IN_MEMORY_FACTOR : 1);
 		const candidates = [...this.#registers].filter(([, register]) => !this.#lockedRegisters.has(register)).map(([name]) => name);
@@ -301,7 +300,6 @@ class Allocator {
 		return register;
 	}
 
-	/** Detaches the value from its register, and returns the register. */
 	#releaseRegister(name: string): number {
 		const register = this.#registers.get(name);
 		if (register === undefined) throw new RangeError(`${name} is in no register`);

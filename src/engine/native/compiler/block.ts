@@ -132,10 +132,11 @@ export class BlockUses {
 		return this.#reads.get(name)?.at(-1) ?? -1;
 	}
 
-	/** The last step at which a load from the location still yields what it yields at `step`. Any store may change it, except for masks and broadcast doubles. */
+	/** Returns the last step to which a load at `step` can be delayed: until a variable in its pointer changes, or a store may change the value. */
 	validUntil({ pointer, broadcast }: MemoryLocation, step: number, isMask: boolean): number {
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
+		// Kernels never overwrite a mask or a broadcast double before its last use.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
 		// The load is still possible at the store's own step, because a store reads its operand before it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);

@@ -11,7 +11,6 @@ import { analyzeFunction, ASSUMED_ITERATIONS, basicBlocksOf, type FunctionUsage,
 import { type Body, type Call, type Expression, type FunctionNode, hasCall, type Statement, type VectorNode } from "./syntax-tree.ts";
 import { emitAtomic, GLOBALS_REGISTER, WORD_BYTES } from "./system.ts";
 
-/** The assembler that receives the code, and the module's labels and globals. */
 export interface Target {
 	readonly asm: Assembler;
 	readonly functions: ReadonlyMap<string, Label>;
@@ -27,7 +26,7 @@ export interface FunctionOptions {
 }
 
 interface FunctionStatistics {
-	/** Bytes of vector code, weighted by the assumed number of executions. */
+	/** Bytes of code in basic blocks, weighted by the assumed number of executions. */
 	readonly cost: number;
 	/** The number of vectors that several blocks share. */
 	readonly sharedVectors: number;
@@ -40,8 +39,8 @@ const MAX_TEMPORARIES = 16;
 /** Registers for variables: all but the stack pointer, the pointer to the globals, and the scratch registers. */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
 /**
- * An expression is computed in rax; a shift or a division also uses rcx and rdx. These registers also serve to form an address from variables that are
- * in memory. An address needs two at most, so rdx is free for a number that is stored.
+ * An expression is computed in rax; a shift or a division also uses rcx and rdx. Variables that are in memory are also loaded into these registers
+ * to form an address. One address needs only rax and rcx, so the statement "storeNumber" can keep its value in rdx.
  */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
 
@@ -63,14 +62,14 @@ class FunctionCompiler implements ScalarCode {
 	readonly #target: Target;
 	readonly #usage: FunctionUsage;
 	readonly #storage: Storage;
-	/** The register of each variable, or its location in the frame. */
+	/** The register of each variable, or its address in the frame. Registers are numbers, which is how the code below tells the two apart. */
 	readonly #locations = new Map<string, Register | Address>();
 	readonly #savedRegisters: readonly Register[];
 	/** Offset of the intermediate results in the frame. */
 	readonly #temporariesOffset: number;
 	#temporariesInUse = 0;
 	/** The variables that the scratch registers still hold from earlier addresses, the most recently used last. */
-	readonly #cached = new Map<string, Register>();
+	readonly #scratchContents = new Map<string, Register>();
 	readonly #returnLabel = new Label();
 	#continueLabel = this.#returnLabel;
 	#cost = 0;
@@ -113,14 +112,14 @@ class FunctionCompiler implements ScalarCode {
 		asm.arithmetic("add", rsp, { value: frameBytes });
 		for (const register of this.#savedRegisters.toReversed()) asm.pop(register);
 		asm.emit(Code.Retnq);
-		// The stack pointer is aligned to the size of a vector at each call.
+		// The frame is padded so that the stack pointer remains aligned to the size of a vector.
 		const bytes = this.#slotAddress(this.#storage.slots.count).displacement + savedBytes;
 		return { cost: this.#cost, sharedVectors: this.#usage.vectors.length, frameBytes: alignedTo(asm.vectors.bytes, bytes) - savedBytes };
 	}
 
 	#compileBody(statements: Body): void {
 		for (const { steps, end } of basicBlocksOf(statements)) {
-			this.#cached.clear();
+			this.#scratchContents.clear();
 			const start = this.#asm.length;
 			allocate(steps, this.#storage, this.#asm, this);
 			this.#cost += this.#weight * (this.#asm.length - start);
@@ -184,7 +183,6 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.bind(after);
 	}
 
-	/** Jumps to the label if the condition has the wanted value. */
 	#jumpIf(condition: Expression, wanted: boolean, label: Label): void {
 		const isComparison = condition.kind === "operation" && condition.operator in NEGATED;
 		const [left, right] = isComparison ? condition.parts : [condition, ZERO];
@@ -193,6 +191,7 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.jumpIf(wanted ? operator : NEGATED[operator], label);
 	}
 
+	/** Emits an assignment. If the variable has a register, a sum or a loaded byte goes there directly. */
 	set({ name, parts: [value] }: Extract<Step, { kind: "set" }>): void {
 		const location = this.#locationOf(name);
 		if (typeof location !== "number") this.#asm.store(location, this.#toRegister(value));
@@ -200,7 +199,7 @@ class FunctionCompiler implements ScalarCode {
 		else if (value.kind === "load" && value.bytes === 1)
 			this.#asm.emit(Code.Movzx_r64_rm8, [location, this.#freshAddress(value.parts[0], value.offset)]);
 		else this.#asm.mov(location, this.#directOperand(value) ?? this.#toRegister(value));
-		this.#cached.clear();
+		this.#scratchContents.clear();
 	}
 
 	/** Emits rax := value. */
@@ -222,6 +221,7 @@ class FunctionCompiler implements ScalarCode {
 			case "operation": {
 				const { operator, parts } = value;
 				if (operator in NEGATED) return this.#evaluate({ kind: "choice", parts: [value, ONE, ZERO] });
+				// Swapping the operands of a commutative operation can save a temporary.
 				const isSwapped =
 					"+*&".includes(operator) && this.#directOperand(parts[1]) === undefined && this.#directOperand(parts[0]) !== undefined;
 				const [left, right] = isSwapped ? (parts.toReversed() as [Expression, Expression]) : parts;
@@ -306,7 +306,7 @@ class FunctionCompiler implements ScalarCode {
 
 	/** Like #address(), for scalar code, where the scratch registers may have changed since the last address. */
 	#freshAddress(pointer: Expression, offset: number): Address {
-		this.#cached.clear();
+		this.#scratchContents.clear();
 		return this.#address(pointer, offset);
 	}
 
@@ -316,6 +316,7 @@ class FunctionCompiler implements ScalarCode {
 		if (pointer.kind === "operation" && pointer.operator === "+") {
 			const [base, other] = pointer.parts;
 			if (other.kind === "number") return this.#address(base, offset + other.value);
+			// An index can be scaled by 2, 4 or 8.
 			const isShifted =
 				other.kind === "operation" && other.operator === "<<" && other.parts[1].kind === "number" && other.parts[1].value <= 3;
 			const [index, bits] = isShifted ? other.parts : [other, ZERO];
@@ -328,7 +329,7 @@ class FunctionCompiler implements ScalarCode {
 				};
 		}
 		this.#evaluate(pointer);
-		this.#cached.clear();
+		this.#scratchContents.clear();
 		return { base: rax, displacement: offset };
 	}
 
@@ -336,11 +337,11 @@ class FunctionCompiler implements ScalarCode {
 	#addressRegister(name: string): Register {
 		const location = this.#locationOf(name);
 		if (typeof location === "number") return location;
-		const cached = this.#cached.get(name);
-		const register = cached ?? SCRATCH_REGISTERS[this.#cached.size] ?? evictOldest(this.#cached);
+		const cached = this.#scratchContents.get(name);
+		const register = cached ?? SCRATCH_REGISTERS[this.#scratchContents.size] ?? evictOldest(this.#scratchContents);
 		if (cached === undefined) this.#asm.mov(register, location);
-		this.#cached.delete(name);
-		this.#cached.set(name, register);
+		this.#scratchContents.delete(name);
+		this.#scratchContents.set(name, register);
 		return register;
 	}
 

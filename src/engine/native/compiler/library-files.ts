@@ -33,6 +33,7 @@ export function sharedObject(code: Uint8Array, functions: readonly ExportedFunct
 	const symbols = HEADER_BYTES + 5 * PROGRAM_HEADER_BYTES;
 	const symbolsBytes = (functions.length + 1) * SYMBOL_BYTES;
 	const hash = symbols + symbolsBytes;
+	// The hash table has two counts, one bucket, and a link for each symbol. Symbol 0 is always empty.
 	const stringsStart = hash + 4 * (2 + 1 + functions.length + 1);
 	const stringsBytes = strings.bytes.length;
 	const codeStart = alignToPage(stringsStart + stringsBytes);
@@ -92,10 +93,10 @@ const PE32_PLUS = 0x20b;
 const PREFERRED_ADDRESS = 0x1_8000_0000;
 /** Windows Vista, the first version that chooses random addresses. */
 const OLDEST_WINDOWS_VERSION = 6;
-const CONSOLE = 3;
+const CONSOLE_SUBSYSTEM = 3;
 /** DLL characteristics: random 64-bit addresses, and no execution of data. */
 const DLL_CHARACTERISTICS = 0x160;
-const DIRECTORIES = 16;
+const DATA_DIRECTORY_COUNT = 16;
 const EXPORTS_BYTES = 40;
 const SECTION_FLAGS = { code: 0x6000_0020, data: 0x4000_0040 } as const;
 
@@ -134,10 +135,10 @@ export function dynamicLinkLibrary(code: Uint8Array, functions: readonly Exporte
 			u16(OLDEST_WINDOWS_VERSION, 0, 0, 0, OLDEST_WINDOWS_VERSION, 0),
 			// Sizes of the library and its headers; checksum.
 			u32(0, length, codeStart, 0),
-			u16(CONSOLE, DLL_CHARACTERISTICS),
+			u16(CONSOLE_SUBSYSTEM, DLL_CHARACTERISTICS),
 			// Sizes of stack and heap.
 			u64(0, 0, 0, 0),
-			u32(0, DIRECTORIES, exportsStart, exportsBytes),
+			u32(0, DATA_DIRECTORY_COUNT, exportsStart, exportsBytes),
 		],
 		[
 			DOS_HEADER_BYTES + 24 + OPTIONAL_HEADER_BYTES,

@@ -40,13 +40,8 @@ const ADJACENT_FUNCTIONS = [
 /** bestOptions() pins no more than this share of the vector registers. The others are needed for intermediate results. */
 const MAX_PINNED_SHARE = 11 / 16;
 
-interface CompiledModule {
-	readonly bytes: Uint8Array;
-	readonly functions: readonly ExportedFunction[];
-}
-
 /** The module's exported functions can be called from C, with the address of the globals as an additional first argument. */
-export function compileModule(module: Module, vectors: VectorSet): CompiledModule {
+export function compileModule(module: Module, vectors: VectorSet): { bytes: Uint8Array; functions: ExportedFunction[] } {
 	const { globals, constants } = module;
 	// The last globals are the addresses of system functions.
 	if (globals.length > Math.min(...Object.values(SYSTEM_FUNCTIONS))) throw new RangeError("too many globals");
