@@ -23,8 +23,8 @@ const BUSY_TIMEOUT_MS = 5_000;
 const MAX_CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */
 const MAX_WAL_BYTES = 16 * 1_048_576;
-/** The three files of an SQLite database: write-ahead log, its index, and the main file. */
-const FILE_SUFFIXES = ["-wal", "-shm", ""];
+/** The three files of an SQLite database: the main file, the write-ahead log, and its index. */
+const FILE_SUFFIXES = ["", "-wal", "-shm"];
 
 interface OpenedDatabase {
 	readonly database: DatabaseSync;
@@ -41,7 +41,7 @@ export function databasePath(folder: string): string {
 export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
 	// Completes step 2 if an earlier start was killed after it had renamed the damaged file.
-	if (!existsSync(path) && existsSync(`${path}.new`)) renameSync(`${path}.new`, path);
+	if (!existsSync(path) && existsSync(`${path}.new`)) swapInNewDatabase(path);
 	try {
 		if (existsSync(path)) assertHealthy(path);
 		return openForWriting(path);
@@ -119,14 +119,22 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
-		const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "")}`;
-		for (const suffix of FILE_SUFFIXES) if (existsSync(path + suffix)) renameSync(path + suffix, movedTo + suffix);
-		if (existsSync(`${path}.is-damaged`)) renameSync(`${path}.is-damaged`, `${movedTo}.why`);
-		renameSync(newPath, path);
-		return { movedTo, batchCount };
+		return { movedTo: swapInNewDatabase(path), batchCount };
 	} catch (error) {
 		throw toLedgerError(error, newPath);
 	}
+}
+
+/**
+ * Moves the damaged files aside, puts the new database in their place, and returns the damaged file's new path. The main file must go first: if a crash
+ * left it behind without its write-ahead log, it could pass for a healthy database that merely ends earlier.
+ */
+function swapInNewDatabase(path: string): string {
+	const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "")}`;
+	for (const suffix of FILE_SUFFIXES) if (existsSync(path + suffix)) renameSync(path + suffix, movedTo + suffix);
+	if (existsSync(`${path}.is-damaged`)) renameSync(`${path}.is-damaged`, `${movedTo}.why`);
+	renameSync(`${path}.new`, path);
+	return movedTo;
 }
 
 /** Reads the small tables and the end of each journal. Throws LedgerError if they are damaged, before the next write overwrites or builds on them. */

@@ -1,6 +1,6 @@
 // Damaged databases: overwritten, truncated, with a single wrong bit, or made by other programs.
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -64,6 +64,20 @@ describe("a damaged database", () => {
 		await again.close();
 		expect(reports).toHaveLength(1);
 	}
+
+	it("is still replaced if the process was killed after it had moved only the main file aside", async () => {
+		const { key, batches } = await fill();
+		await rename(path, `${path}.new`);
+		// The write-ahead log of the damaged database must not be applied to the new one.
+		const damaged = new DatabaseSync(`${path}.damaged-earlier`);
+		damaged.exec("PRAGMA journal_mode = WAL; CREATE TABLE other (value)");
+		await writeFile(`${path}-wal`, await readFile(`${path}.damaged-earlier-wal`));
+		damaged.close();
+		const ledger = await open();
+		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
+		await ledger.close();
+		expect(reports).toEqual([]);
+	});
 
 	it("is moved aside if its header was overwritten", async () => {
 		const filled = await fill();
