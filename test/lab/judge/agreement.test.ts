@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The exercise in the page reaches the same verdict as the judge over TCP, in both languages: for the function with missing lines, a correct one, and common
 // mistakes.
 import { writeFileSync } from "node:fs";
@@ -11,7 +12,6 @@ import { FUNCTIONS, type Language, mistaken, solved } from "../../../src/web/exe
 import { verdictsOf } from "../../../src/web/exercise/rules.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { Ground } from "../../end-to-end/ground.ts";
-import { isLong } from "../../long.ts";
 import { launch, noBrowser, openPage } from "../../web/browser.ts";
 import { judged } from "./judged.ts";
 
@@ -19,7 +19,7 @@ const ground = new Ground();
 const folder = ground.folder();
 const DAEMON = [process.execPath, CLI, "run", "--port", "{port}", "--peers", "{peers}", "--data-dir", "{folder}", "--search", "alone"];
 
-const tried = (isLong ? (["js", "py"] as const) : (["js"] as const)).flatMap((language) => {
+const tried = (["js", "py"] as const).flatMap((language) => {
 	const { start, mistakes } = FUNCTIONS[language];
 	const wrong = mistakes
 		.map(([name], index) => [language, name, mistaken(language, index)] as const)
@@ -36,7 +36,7 @@ const tried = (isLong ? (["js", "py"] as const) : (["js"] as const)).flatMap((la
 	] as const;
 	// Each takes half a minute over TCP. Set GIMPS_ALL_FUNCTIONS to try them all.
 	if (process.env["GIMPS_ALL_FUNCTIONS"] !== undefined) return all;
-	return isLong ? [...all.slice(0, 3), all.at(-1)!] : all.slice(2, 3);
+	return [...all.slice(0, 3), all.at(-1)!];
 });
 
 describe.skipIf(noBrowser !== null)("page and judge agree on a function that", () => {
