@@ -3,7 +3,7 @@
 // reported only after all smaller exponents are done.
 import { exponentsAbove, LARGEST_EXPONENT } from "./exponents.ts";
 import { saysPrime } from "./record.ts";
-import { event, type SharedEventOutput, type SharedInput, type SharedSearchOptions } from "./shared/events.ts";
+import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } from "./shared/events.ts";
 
 type AloneOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
@@ -12,12 +12,9 @@ export type AloneInput =
 	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
 type AloneOutput =
-	| { readonly type: "test"; readonly exponent: number }
-	| { readonly type: "cancel"; readonly exponent: number }
-	| { readonly type: "found"; readonly exponent: number }
+	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
 	/** The search ended without a prime: a test failed, or no exponent is left. */
-	| { readonly type: "search-ended"; readonly above: number }
-	| SharedEventOutput;
+	| { readonly type: "search-ended"; readonly above: number };
 
 export class Alone {
 	readonly #options: AloneOptions;

@@ -54,10 +54,7 @@ function divides(exponent: number, k: number): boolean {
 	return powerModuloBig(2n, p, 2n * BigInt(k) * p + 1n) === 1n;
 }
 
-/**
- * Whether n is prime, exact for every safe integer. It uses the Miller-Rabin test with bases for which no composite number in the range passes: 2, 7 and
- * 61 below 4,759,123,141 (Jaeschke 1993), and the first 12 primes below 3.1 * 10^23.
- */
+/** Whether n is prime, by the Miller-Rabin test with bases that make it exact for every safe integer. */
 export function isPrime(n: number): boolean {
 	if (n < 2) return false;
 	for (const base of FIRST_PRIMES) {
@@ -68,6 +65,7 @@ export function isPrime(n: number): boolean {
 	let odd = (n - 1) / 2;
 	let twos = 1;
 	for (; odd % 2 === 0; odd /= 2) twos++;
+	// No composite number passes for 2, 7 and 61 below 4,759,123,141 (Jaeschke 1993), or for the first 12 primes below 3.1 * 10^23.
 	const bases = n <= LARGEST_EXPONENT ? [2, 7, 61] : FIRST_PRIMES;
 	return bases.every((base) => isStrongProbablePrime(n, base, odd, twos));
 }

@@ -20,7 +20,7 @@ export const MAX_LEASES_PER_MESSAGE = 64;
 
 /** A result waits up to this long to be written in a batch. A crash can lose that much work; a shorter interval would produce more batches. */
 export const BATCH_INTERVAL_MS = 5_000;
-/** When a node has this many journals, it deletes some of untrusted keys to make room for new ones. */
+/** When a node has this many journals, it deletes journals of untrusted keys to make room for new ones. */
 export const MAX_JOURNALS = 10_000;
 /** When a bounded collection is full, this fraction of it is evicted at once, so that eviction is rare. */
 export const EVICTION_FRACTION = 1 / 16;
@@ -47,5 +47,5 @@ export const CONFIRMATIONS_FOR_TRUST = 3;
 export const MAX_TRUST_CHECK_MS = 60_000;
 /** The fraction of the results of trusted keys that other nodes test again. */
 export const DOUBLE_CHECK_SHARE = 1 / 20;
-/** Checks longer than MAX_TRUST_CHECK_MS are run only up to this multiple of the lowest open exponent, so results far above cannot stall the search. */
+/** Tests longer than MAX_TRUST_CHECK_MS are repeated only up to this multiple of the lowest open exponent, so results far above cannot stall the search. */
 export const MAX_CHECK_FRONTIER_RATIO = 2;

@@ -15,10 +15,7 @@ export type JournalsPayload =
 	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
-/**
- * The version of these messages. In version 1 a LEASE contains one lease, a WANT one request and a RESULT one batch, and a HAVE names no version. Version
- * 2 has lists. A node reads both, and sends each peer the version that the peer uses.
- */
+/** Version 2 has lists where version 1 has a single lease, request or batch. A node reads both, and sends each peer the version that the peer uses. */
 export const SHARED_VERSION = 2;
 
 // HAVE and WANT
@@ -82,14 +79,11 @@ function isHead(value: unknown): value is Head {
 
 // Leases
 
-/**
- * Announces that the owner of a key is working on these blocks, so that others choose different ones. A lease is only advisory. It expires
- * automatically, and a lease with a higher number replaces all earlier ones of its key.
- */
+/** Announces that the owner of a key is working on these blocks, so that others choose different ones. A lease is only advisory. */
 export interface SignedLease {
 	/** The owner's Ed25519 public key, 43 characters of base64url. */
 	readonly key: string;
-	/** Higher than the numbers of all earlier leases of this key. */
+	/** A lease replaces all leases of its key that have lower numbers. */
 	readonly number: number;
 	/** The first exponent of each block, ascending. The protocol calls a block a "cell". */
 	readonly cells: readonly number[];

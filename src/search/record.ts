@@ -21,7 +21,7 @@ export type ListedFactor = Pick<FactorRecord, "exponent" | "factor">;
 export interface ResidueRecord {
 	readonly kind: "LL" | "PRP";
 	readonly exponent: number;
-	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for a Lucas-Lehmer test, and of a type 1 residue for PRP. */
+	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(N-1) mod N (GIMPS's "type 1") for PRP. */
 	readonly res64: string;
 	/** The number of bits by which the start value was shifted to the left. Two tests with different shifts do not suffer the same hardware error. */
 	readonly shift: number;
@@ -75,7 +75,7 @@ export interface PackedRecord {
 	/** The upper and lower half of res64; 0 for a factor. */
 	readonly high: number;
 	readonly low: number;
-	/** 0 for a factor, and for a PRP residue that comes from the check of a proof. A long test draws the shift 0 only once in a million times. */
+	/** 0 for a factor. For PRP, 0 marks a residue from the check of a proof: real tests choose a random shift, which is almost never 0. */
 	readonly shift: number;
 }
 

@@ -28,7 +28,7 @@ interface Request {
 	readonly lastSeq: number;
 	/** When the request was sent, or its latest batch arrived. */
 	activeAt: number;
-	/** Whether the journal was queued again while the request was open. */
+	/** Whether a partner announced more batches of the journal while the request was open. */
 	isMoreAnnounced: boolean;
 	/** Batches that wait to be appended, by number. Their signature checks may finish out of order. */
 	readonly checked: Map<number, { readonly batch: Batch; readonly verified: VerifiedBatch }>;
@@ -88,6 +88,7 @@ export class Fetcher {
 		const request = this.#requests.get(key);
 		if (request !== undefined) {
 			request.isMoreAnnounced = true;
+			// Switch from an unresponsive partner to one that has just shown that it is alive.
 			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link)) this.#requeue(request);
 			return;
 		}

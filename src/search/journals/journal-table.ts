@@ -1,5 +1,5 @@
 // The index of all journals. A journal is the signed append-only log of one key's results, and consists of numbered batches, which are in the database.
-// For each journal the table holds its last batch, its size and the trust in its key. It gives each key a small number, and enforces the storage quotas.
+// For each journal the table holds its last batch, its size and the trust in its key. It gives each key a small number (this node's is 0), and enforces quotas.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
@@ -33,7 +33,7 @@ export class JournalTable {
 	#trustedBytes = 0;
 	/** Includes the journals of rejected keys. */
 	#untrustedBytes = 0;
-	/** The last batch of each deleted journal, which is fetched again only after it has grown. Infinity for a rejected key. */
+	/** The number of the last batch of each deleted journal; infinity for a rejected key. A journal is fetched again only after it has grown beyond that. */
 	readonly #deleted = new Map<string, number>();
 
 	constructor(ownKey: string) {

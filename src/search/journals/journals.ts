@@ -4,16 +4,7 @@
 // This class connects the parts that do all this. It does not evaluate records: SharedSearch does, and reports back which keys it trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
-import type {
-	Fork,
-	Journal,
-	PartDependencies,
-	Partner,
-	RestoredSearch,
-	SharedOutput,
-	TrustLevel,
-	VerifiedBatch,
-} from "../shared/events.ts";
+import type { Fork, Journal, PartDependencies, Partner, RestoredSearch, SharedOutput, VerifiedBatch } from "../shared/events.ts";
 import { Announcer } from "./announcer.ts";
 import { Fetcher } from "./fetcher.ts";
 import { forkBytes, ForkDetector } from "./fork-detector.ts";
@@ -110,7 +101,7 @@ export class Journals {
 		this.fetcher.onUnlinked(now, link);
 	}
 
-	setTrust(journal: Journal, level: TrustLevel): void {
+	setTrust(journal: Journal, level: Journal["trust"]): void {
 		const { key, seq } = journal;
 		this.table.setTrust(journal, level);
 		if (level === "rejected") this.fetcher.forget(key);
@@ -137,6 +128,7 @@ export class Journals {
 			if (seq > (journal?.seq ?? 0) && table.wantsBatch(now, key, seq)) fetcher.enqueue(key, from.link);
 			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix)) forkDetector.investigate(partner, key, seq);
 		}
+		// Batch number 0 stands for the proof of a fork.
 		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(partner, key, 0);
 		if (have.sum === table.checksum) {
 			// The partner has the same batches of all trusted keys, which include this node's key.

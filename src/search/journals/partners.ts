@@ -76,12 +76,10 @@ export class Partners {
 	}
 }
 
-/**
- * Maps each key to the number of the last batch of its journal, 0 by default. There may be thousands of journals and dozens of partners. To save memory,
- * entries are indexed by the Journal object where this node has one, and by the key's text only otherwise.
- */
+/** Maps each key to the number of the last batch of its journal, 0 by default. */
 class Heads {
 	readonly #table: Pick<JournalTable, "find">;
+	/** There may be thousands of journals for each of dozens of partners. To save memory, the text of a key is stored only if this node lacks its journal. */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
 

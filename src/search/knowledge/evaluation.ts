@@ -1,18 +1,21 @@
-// Decides the state of one exponent from all results that keys have published for it, and which keys these results show to be wrong. knowledge.ts calls this.
-// A factor, or a proof that this node has checked, is decisive. Otherwise the residues of trusted keys vote, separately for Lucas-Lehmer and PRP tests.
-// Anybody can create keys, so a majority never overrules this node's own test, and shows others to be wrong only if this node's own test agrees with it.
+// Decides the state of one exponent from the results that nodes have published for it. A result is a factor or the residue (final value) of a Lucas-Lehmer
+// or PRP test, and is signed with the key of its node. All correct tests of one kind give the same residue. The first rule that applies decides:
+// 1. A factor, or a proof of a PRP test that this node has checked, is certain. Every key that contradicts it is wrong.
+// 2. If a majority of trusted keys has the same residue, it counts. But anybody can create keys, so a majority never overrules this node's own test, and
+//    shows the minority to be wrong only if this node's own test agrees with it.
+// 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
+// knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares with the earlier ones.
 import { FACTOR, LL, PRP } from "../record.ts";
 import { DISPUTED, DOUBLE_CHECKED, FACTORED, OPEN, PRIME, TESTED } from "./exponent-states.ts";
 import { type Entry, isByProof } from "./table.ts";
 
-/** The point of view of the node that evaluates the results. Keys are given by their numbers. */
+/** What the evaluation needs to know about this node. Keys are identified by small numbers. */
 export interface Evaluator {
 	/** Whether the result counts: a residue if its key is trusted, a factor unless its key is rejected. */
 	readonly isTrusted: (entry: Pick<Entry, "key" | "kind">) => boolean;
-	/** The number of this node's own key; NOBODY if there is none. */
-	readonly own: number;
-	/** Whether this node could soon test the exponent itself. If not, equal results count as a single test, unless one comes from a proof. */
-	readonly canTestSoon: (exponent: number) => boolean;
+	readonly ownKey: number;
+	/** Whether a test of the exponent is short enough for this node to repeat it when in doubt. */
+	readonly isShortTest: (exponent: number) => boolean;
 }
 
 interface Evaluation {
@@ -20,14 +23,6 @@ interface Evaluation {
 	readonly state: number;
 	/** The keys, trusted or not, that have a residue known to be wrong; ascending. */
 	readonly wrongKeys: readonly number[];
-}
-
-/** The outcome of the vote among the residues of one kind. */
-interface Vote {
-	/** The residue that most keys published; null if there is a tie. */
-	readonly winner: Entry | null;
-	/** Whether there is a winner, and at least two keys published it. */
-	readonly isConfirmed: boolean;
 }
 
 /** Whether the residue is that of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test. */
@@ -47,45 +42,54 @@ export function stateOf(entry: Entry): number {
 	return isPrimeEntry(entry) ? PRIME : TESTED;
 }
 
-export function evaluate(exponent: number, entries: readonly Entry[], { isTrusted, own, canTestSoon }: Evaluator): Evaluation {
-	const trusted = entries.filter(isTrusted);
-	if (entries.length === 1) return { state: trusted[0] === undefined ? OPEN : stateOf(trusted[0]), wrongKeys: [] };
-
-	const factor = trusted.find(({ kind }) => kind === FACTOR);
-	if (factor !== undefined) return { state: FACTORED, wrongKeys: contradicting([factor], entries) };
-	const proved = entries.find((entry) => entry.key === own && isByProof(entry));
-	if (proved !== undefined) return { state: confirmedStateOf(proved), wrongKeys: contradicting([proved], entries) };
-
-	const votes = [LL, PRP].map((kind) => vote(trusted.filter((entry) => entry.kind === kind))).filter((outcome) => outcome !== null);
-	const confirmed = votes.filter(({ isConfirmed }) => isConfirmed).map(({ winner }) => winner!);
-	// At most one winner for each kind of test. If one of them is confirmed, the other counts only if it is confirmed too.
-	const [first, second] = confirmed.length > 0 ? confirmed : votes.map(({ winner }) => winner);
-	if (first === undefined) return { state: OPEN, wrongKeys: [] };
-	if (first === null || second === null || (second !== undefined && differ(first, second))) return { state: DISPUTED, wrongKeys: [] };
-	if (confirmed.length === 0) return { state: stateOf(first), wrongKeys: [] };
-
-	// Several keys agree. What follows from that depends on this node's own tests.
-	const ownTests = entries.filter(({ key, kind }) => key === own && kind !== FACTOR);
-	const isConfirmedHere = ownTests.some((test) => confirmed.some((winner) => winner.kind === test.kind && !differ(winner, test)));
-	if (isConfirmedHere) return { state: confirmedStateOf(first), wrongKeys: contradicting(confirmed, entries) };
-	if (ownTests.some((test) => confirmed.some((winner) => differ(winner, test)))) return { state: DISPUTED, wrongKeys: [] };
-	const isProved = trusted.some((entry) => isByProof(entry) && confirmed.some((winner) => !differ(winner, entry)));
-	return { state: isProved || canTestSoon(exponent) ? confirmedStateOf(first) : stateOf(first), wrongKeys: [] };
-}
-
 function confirmedStateOf(entry: Entry): number {
 	return isPrimeEntry(entry) ? PRIME : DOUBLE_CHECKED;
 }
 
-/** Returns null if there are no residues. */
-function vote(residues: readonly Entry[]): Vote | null {
-	if (residues.length === 0) return null;
-	// A fast path for the usual case. Without it, changing the trust in a key takes twice as long.
-	if (residues.length === 1) return { winner: residues[0]!, isConfirmed: false };
+/** `entries` are all results for the exponent, trusted or not. */
+export function evaluate(exponent: number, entries: readonly Entry[], evaluator: Evaluator): Evaluation {
+	const trusted = entries.filter(evaluator.isTrusted);
+	if (trusted.length === 0) return { state: OPEN, wrongKeys: [] };
+	if (entries.length === 1) return { state: stateOf(trusted[0]!), wrongKeys: [] };
+
+	const factor = trusted.find(({ kind }) => kind === FACTOR);
+	if (factor !== undefined) return { state: FACTORED, wrongKeys: contradicting([factor], entries) };
+	const proved = entries.find((entry) => entry.key === evaluator.ownKey && isByProof(entry));
+	if (proved !== undefined) return { state: confirmedStateOf(proved), wrongKeys: contradicting([proved], entries) };
+
+	// Residues of different kinds cannot be compared, so each kind of test has its own majority.
+	const majorities = [LL, PRP].flatMap((kind) => majorityOf(trusted.filter((entry) => entry.kind === kind)) ?? []);
+	if (majorities.length > 0) return evaluateMajorities(exponent, majorities, entries, evaluator);
+	return { state: hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!), wrongKeys: [] };
+}
+
+/** The residue that at least two keys have published, and more keys than any other residue; undefined if there is none. */
+function majorityOf(residues: readonly Entry[]): Entry | undefined {
+	if (residues.length < 2) return undefined;
 	// A key has each residue at most once, so the size of a group is its number of keys.
-	const groups = [...Map.groupBy(residues, ({ high, low }) => `${high} ${low}`).values()].sort((a, b) => b.length - a.length);
-	const largest = groups[0]!;
-	return largest.length === groups[1]?.length ? { winner: null, isConfirmed: false } : { winner: largest[0]!, isConfirmed: true };
+	const [largest, second] = [...Map.groupBy(residues, ({ high, low }) => `${high} ${low}`).values()].sort((a, b) => b.length - a.length);
+	return largest!.length === second?.length ? undefined : largest![0];
+}
+
+/** Rule 2. `majorities` holds the residue of the majority for one kind of test, or for both. */
+function evaluateMajorities(exponent: number, majorities: readonly Entry[], entries: readonly Entry[], evaluator: Evaluator): Evaluation {
+	if (hasConflict(majorities)) return { state: DISPUTED, wrongKeys: [] };
+	const winner = majorities[0]!;
+	const contradictsMajority = (entry: Entry): boolean => majorities.some((majority) => differ(majority, entry));
+	const isInMajority = (entry: Entry): boolean => majorities.some((majority) => majority.kind === entry.kind && !differ(majority, entry));
+
+	const ownTests = entries.filter(({ key, kind }) => key === evaluator.ownKey && kind !== FACTOR);
+	if (ownTests.some(isInMajority)) return { state: confirmedStateOf(winner), wrongKeys: contradicting(majorities, entries) };
+	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };
+
+	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if one of them has checked a proof.
+	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
+	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
+	return { state: isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner), wrongKeys: [] };
+}
+
+function hasConflict(entries: readonly Entry[]): boolean {
+	return entries.some((a) => entries.some((b) => differ(a, b)));
 }
 
 /** The keys with a residue that contradicts one of the correct results. */
@@ -103,7 +107,7 @@ export interface Effect {
 	 * first: there is no other result to compare it with.
 	 * compared: it agrees with or contradicts the result of another key.
 	 * duplicate: it was not stored, because the key has published the same result, or two others, before.
-	 * irrelevant: the exponent needs no test anyway: it is factored, fails the quick check, or is one of the small ones that each node tests itself.
+	 * irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is so small that every node tests it itself.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
 	/** The other keys with the same residue. */

@@ -7,7 +7,7 @@ import { type Block, blockOf } from "../blocks.ts";
 // The states. Their order matters: those from FACTORED to PRIME come from a result, and those from UNCHECKED up may need a test.
 
 /** Not an odd prime, so that no test is needed. */
-export const NOT_PRIME = 0;
+const NOT_PRIME = 0;
 /** hasSmallFactor() has found a factor of 2^p - 1. */
 const REFUTED = 1;
 export const FACTORED = 2;
@@ -19,14 +19,14 @@ export const UNCHECKED = 6;
 export const OPEN = 7;
 export const DISPUTED = 8;
 
-/** UNCHECKED is reported as "open" if the exponent has no small factor. */
-export const STATE_NAMES = ["none", "refuted", "factored", "tested", "double-checked", "prime", "open", "open", "disputed"] as const;
+/** Indexed by state. UNCHECKED is reported as "open" if the exponent has no small factor. */
+const STATE_NAMES = ["none", "refuted", "factored", "tested", "double-checked", "prime", "open", "open", "disputed"] as const;
 export type State = (typeof STATE_NAMES)[number];
 
 /** A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take 10 MB. */
 export const CHUNK_WIDTH = 8_192;
 
-export function chunkStart(exponent: number): number {
+function chunkStart(exponent: number): number {
 	return exponent - (exponent % CHUNK_WIDTH);
 }
 
@@ -104,10 +104,21 @@ export class ExponentStates {
 		return chunk?.states[chunk.index(exponent)];
 	}
 
+	/** The state in readable form. Unlike state(), this tries the exponent for small factors if that has not been done yet. */
+	nameOf(exponent: number): State {
+		const state = this.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
+		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
+	}
+
+	/** Whether a factor or a trusted residue has made further tests of the exponent unnecessary. */
+	hasResult(exponent: number): boolean {
+		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
+	}
+
 	/** Sets the state that follows from the exponent's results. Returns the state that was stored, which differs if the exponent needs no test anyway. */
 	set(exponent: number, byResults: number): number {
 		if (exponent % 2 === 0) return NOT_PRIME;
-		const chunk = this.chunkAt(chunkStart(exponent));
+		const chunk = this.chunkOf(exponent);
 		const index = chunk.index(exponent);
 		const before = chunk.states[index]!;
 		if (before === NOT_PRIME || before === byResults) return before;
@@ -117,13 +128,14 @@ export class ExponentStates {
 	}
 
 	/** Creates the chunk if necessary. */
-	chunkAt(start: number): Chunk {
+	chunkOf(exponent: number): Chunk {
+		const start = chunkStart(exponent);
 		return this.#chunks.get(start) ?? this.#chunks.set(start, new Chunk(start)).get(start)!;
 	}
 
 	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take little time.
 
-	/** One column for each interval between neighbouring bounds, which must be ascending. An interval excludes its upper bound. */
+	/** The columns of the progress bar, one for each interval between neighbouring, ascending bounds. An interval excludes its upper bound. */
 	strip(bounds: readonly number[]): Column[] {
 		return bounds.slice(1).map((to, index) => this.#column(Math.max(0, Math.ceil(bounds[index]!)), Math.ceil(to)));
 	}
@@ -181,7 +193,7 @@ export class ExponentStates {
 	}
 }
 
-export function isResolvedByResult(state: number): boolean {
+function isResolvedByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }
 
@@ -212,6 +224,7 @@ function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly 
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
+		// By the order of the states, the highest one shows whether the block has any result or open exponent, and whether it is still open.
 		const maxState = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
 		if (maxState >= FACTORED) blocks.push({ ...block, isOpen: maxState >= UNCHECKED });
 	}

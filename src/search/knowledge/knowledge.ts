@@ -1,27 +1,14 @@
 // Everything that this node knows about the exponents: the results that all keys have published (table.ts), and the state of each exponent
 // (exponent-states.ts), which evaluation.ts derives from them. The state depends only on the results and on which keys are trusted, not on the order in
-// which the results arrived. Keys are given by small numbers. The caller must verify factors before it adds them.
-import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
+// which the results arrived. A key signs the results of one node, and is identified by a small number. The caller must verify factors before it adds them.
+import { LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packed, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
 import { agreeing, DUPLICATE, type Effect, effectOf, evaluate, type Evaluator, FIRST, IRRELEVANT, stateOf } from "./evaluation.ts";
-import {
-	type Chunk,
-	CHUNK_WIDTH,
-	chunkStart,
-	ExponentStates,
-	isResolvedByResult,
-	type State,
-	STATE_NAMES,
-	FACTORED,
-	NOT_PRIME,
-	OPEN,
-	PRIME,
-	TESTED,
-	UNCHECKED,
-} from "./exponent-states.ts";
+import { type Chunk, CHUNK_WIDTH, ExponentStates, FACTORED, OPEN, PRIME, type State, TESTED, UNCHECKED } from "./exponent-states.ts";
 import { type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
 
+/** A block is a fixed group of neighbouring exponents (blocks.ts). */
 export interface OpenBlock extends Block {
 	/** The exponents of the block that need a test, ascending; at least one. */
 	readonly open: readonly number[];
@@ -30,43 +17,44 @@ export interface OpenBlock extends Block {
 /** openBlocks() stops after trying this many exponents for small factors, about 2 us each, so that it does not delay messages. Ordinary calls need fewer. */
 const MAX_QUICK_CHECKS_PER_CALL = 2_000;
 
-/** A block is given by its first exponent. */
+/** Receives an exponent, or the first exponent of a block. */
 type Filter = (exponent: number) => boolean;
 
 interface KnowledgeOptions {
 	/** The range of the search, both ends included. If `to` is null, it has no end. */
 	readonly from?: number;
 	readonly to?: number | null;
-	/** By default the node has no key of its own, and can test every exponent soon. */
-	readonly evaluator?: Pick<Evaluator, "own" | "canTestSoon">;
+	/** By default the node has no key of its own, and all tests count as short. */
+	readonly evaluator?: Pick<Evaluator, "ownKey" | "isShortTest">;
 }
 
 export class Knowledge {
 	readonly states = new ExponentStates();
 	readonly #from: number;
 	readonly #to: number;
-	/** No exponent of the search below this one needs a test. The frontier is looked for from here. */
+	/** No exponent of the search below this one needs a test, so `frontier` starts its scan here. */
 	#resolvedBelow: number;
 	readonly table = new RecordTable();
 	readonly #trusted = new Set<number>();
 	/** Keys that were caught lying. Even their factors do not count, because factors are not verified again when they are loaded from the database. */
 	readonly #rejected = new Set<number>();
 	readonly #evaluator: Evaluator;
-	/** The small exponents, which this node tests without publishing the results, and whether each gives a prime. */
-	readonly #ownResults = new Map<number, boolean>();
+	/** The small exponents, which this node tests without publishing the results, each with its state: PRIME or TESTED. */
+	readonly #smallResults = new Map<number, number>();
 
 	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
 		this.#from = this.#resolvedBelow = from;
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
 			this.#trusted.has(key) || (kind === FACTOR && !this.#rejected.has(key));
-		this.#evaluator = { own: NOBODY, canTestSoon: () => true, ...evaluator, isTrusted };
+		this.#evaluator = { ownKey: NOBODY, isShortTest: () => true, ...evaluator, isTrusted };
 	}
 
 	get size(): { readonly records: number; readonly bytes: number } {
 		return { records: this.table.size, bytes: this.table.bytes + this.states.bytes };
 	}
 
+	/** Stores a result, updates the state of its exponent, and returns how the result compares with the earlier ones. */
 	add(key: number, record: ResultRecord): Effect {
 		const { exponent } = record;
 		const entry = { key, ...packed(record) };
@@ -76,7 +64,7 @@ export class Knowledge {
 		if (count === 0) return DUPLICATE;
 		if (this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
 		const state = this.state(exponent);
-		const isIrrelevant = wasFactored || this.#ownResults.has(exponent) || state === "none" || state === "refuted";
+		const isIrrelevant = wasFactored || this.#smallResults.has(exponent) || state === "none" || state === "refuted";
 		if (count === 1) return isIrrelevant ? IRRELEVANT : FIRST;
 		const wrongBefore = evaluate(exponent, before, this.#evaluator).wrongKeys;
 		const { wrongKeys } = evaluate(exponent, this.table.of(exponent), this.#evaluator);
@@ -122,30 +110,18 @@ export class Knowledge {
 		for (const exponent of this.table.exponentsOf(key)) if (this.states.state(exponent) === FACTORED) this.#update(exponent);
 	}
 
-	/** Sets the result of this node's own test of an exponent for which it publishes nothing. This overrides the results of all keys. */
-	setOwnResult(exponent: number, givesPrime: boolean): void {
-		this.#ownResults.set(exponent, givesPrime);
+	/** Sets this node's result for an exponent that is too small to share. It overrides the results of all keys. */
+	setSmallResult(exponent: number, givesPrime: boolean): void {
+		this.#smallResults.set(exponent, givesPrime ? PRIME : TESTED);
 		this.#update(exponent);
 	}
 
-	/** Tries the exponent for small factors if that has not been done yet. */
 	state(exponent: number): State {
-		const state = this.states.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
-		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
-	}
-
-	/** Whether a result that counts has made further tests of the exponent unnecessary. */
-	hasResult(exponent: number): boolean {
-		return isResolvedByResult(this.states.state(exponent) ?? NOT_PRIME);
+		return this.states.nameOf(exponent);
 	}
 
 	records(exponent: number): KnownRecord[] {
 		return unpacked(this.table.of(exponent));
-	}
-
-	/** Whether no exponent of the search needs a test. */
-	get isResolved(): boolean {
-		return this.frontier === null;
 	}
 
 	/** The lowest runs of blocks that may need tests although a higher exponent has a result. */
@@ -173,22 +149,20 @@ export class Knowledge {
 	}
 
 	#setState(exponent: number, byResults: number): void {
-		const isPrimeHere = this.#ownResults.get(exponent);
-		const ownState = isPrimeHere === true ? PRIME : TESTED;
-		const state = this.states.set(exponent, isPrimeHere === undefined ? byResults : ownState);
+		const state = this.states.set(exponent, this.#smallResults.get(exponent) ?? byResults);
+		// The states from UNCHECKED up may need a test.
 		if (state >= UNCHECKED && exponent >= this.#from) this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
 	}
 
-	// The exponents that need a test
+	// The exponents that need a test. They are those with a state from OPEN up, once their chunk has been tried for small factors.
 
 	/** The lowest exponent of the search that needs a test; null if there is none. After a start with a million results, the first call takes 0.2 s. */
 	get frontier(): number | null {
 		while (this.#resolvedBelow <= this.#to) {
-			const start = chunkStart(this.#resolvedBelow);
-			const chunk = this.states.chunkAt(start);
+			const chunk = this.states.chunkOf(this.#resolvedBelow);
 			chunk.trySmallFactors();
 			if (this.states.state(this.#resolvedBelow)! >= OPEN) return this.#resolvedBelow;
-			this.#resolvedBelow = chunk.openCount === 0 ? start + CHUNK_WIDTH : this.#resolvedBelow + 1;
+			this.#resolvedBelow = chunk.openCount === 0 ? chunk.start + CHUNK_WIDTH : this.#resolvedBelow + 1;
 		}
 		return null;
 	}
@@ -199,9 +173,9 @@ export class Knowledge {
 		const { frontier } = this;
 		if (frontier === null) return blocks;
 		let quickChecks = 0;
-		for (let start = chunkStart(frontier); start <= this.#to; start += CHUNK_WIDTH) {
+		for (let start = this.states.chunkOf(frontier).start; start <= this.#to; start += CHUNK_WIDTH) {
 			if (blocks.length === limit || quickChecks >= MAX_QUICK_CHECKS_PER_CALL) break;
-			const chunk = this.states.chunkAt(start);
+			const chunk = this.states.chunkOf(start);
 			quickChecks += chunk.trySmallFactors();
 			// There may be very many finished chunks above the frontier. Reading all their states would block the node for a long time.
 			if (chunk.openCount === 0) continue;

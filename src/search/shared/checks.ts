@@ -1,10 +1,10 @@
-// Decides which results of other keys this node tests again. Such a repeated test is called a check. There are four reasons for one, most urgent first:
-// - prime: a key claims that the exponent gives a prime.
-// - dispute: keys have published different results for the exponent.
+// Decides which results of other nodes this node tests again. Such a repeated test is called a check. There are four reasons for one, most urgent first:
+// - prime: a key (a node's signing key, identified here by a small number) claims that the exponent gives a prime.
+// - dispute: keys have published different results for the exponent (disputes.ts).
 // - untrusted: a new key becomes trusted once a few of its results are confirmed.
 // - double-check: a small share of the results of trusted keys is repeated.
 // The last two kinds are chosen at random, so that a liar cannot know which false results would go unnoticed. Anybody can create keys, so the work that
-// untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks. Keys are given by number.
+// untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks.
 import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type ResultRecord, saysPrime } from "../record.ts";
 import type { PartDependencies } from "./events.ts";
@@ -22,17 +22,12 @@ interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "ra
 const CHECK_REASONS = ["prime", "dispute", "untrusted", "double-check"] as const;
 export type CheckReason = (typeof CHECK_REASONS)[number];
 
-/** untrusted: the result of an untrusted key is on one side. Otherwise both sides are trusted, and two or more than two trusted keys are involved. */
-export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
-
 /** The limit of each queue of checks, and of the list of disputes. */
 const MAX_QUEUED = 4_096;
 /** More than the number of known Mersenne primes. */
 const MAX_CLAIMED_PRIMES_PER_KEY = 64;
 /** A rate-limited check is followed by a pause of this many times its duration. */
 const PAUSE_FACTOR = 7;
-/** At first a single node is responsible for a dispute. After this time every node is. */
-const DISPUTE_TIMEOUT_MS = 120_000;
 /** How many random results of each untrusted key are held ready for checking. */
 const SAMPLE_SIZE = 2 * CONFIRMATIONS_FOR_TRUST;
 /** Untrusted keys are checked in rounds, one key per round. In between, this node receives the checks of other nodes, which may save it its own. */
@@ -48,11 +43,11 @@ export class Checks {
 	readonly #queues = new Map(CHECK_REASONS.map((reason) => [reason, new Set<number>()]));
 	/** The claimed primes of each key that are not queued yet. */
 	readonly #claimedPrimes = new Map<number, Set<number>>();
-	readonly #disputes = new Map<number, { readonly kind: DisputeKind; readonly since: number }>();
+	/** The rate limits: no further check for this reason is queued before this time. */
 	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
 	/** For each untrusted key, a uniform random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
-	/** Null until an untrusted key has published a result. */
+	/** When the next round of checks of an untrusted key is due; null until such a key has published a result. */
 	#nextRoundAt: number | null = null;
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
@@ -71,7 +66,7 @@ export class Checks {
 		if (isRoundDue && this.#queues.get("untrusted")!.size === 0) this.#startRound(now);
 		for (const [reason, queue] of this.#queues) {
 			for (const exponent of queue) {
-				if (this.#isTooFarAhead(exponent)) continue;
+				if (this.isTooFarAhead(exponent)) continue;
 				queue.delete(exponent);
 				if (reason !== "dispute" && this.#dependencies.isTestedHere(exponent)) continue;
 				if (reason === "untrusted") this.#doubleChecksToSkip++;
@@ -91,7 +86,7 @@ export class Checks {
 			if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
 		}
 		if (trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		// Every node draws independently, so the probability is divided by the number of nodes that draw.
+		// A result that comes from a proof is a double check itself. For other results every node draws independently, so the nodes share the probability.
 		if (record.isByProof === true || random() >= doubleCheck / Math.max(1, activeTrustedCount())) return;
 		if (this.#doubleChecksToSkip > 0) this.#doubleChecksToSkip--;
 		else this.add(exponent, "double-check");
@@ -101,7 +96,11 @@ export class Checks {
 	add(exponent: number, reason: CheckReason): void {
 		const queue = this.#queues.get(reason)!;
 		queue.add(exponent);
-		if (queue.size > MAX_QUEUED) for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
+		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
+	}
+
+	cancel(exponent: number, reason: CheckReason): void {
+		this.#queues.get(reason)!.delete(exponent);
 	}
 
 	#isLong(exponent: number): boolean {
@@ -109,12 +108,12 @@ export class Checks {
 	}
 
 	/** A long check waits until the search comes near its exponent. */
-	#isTooFarAhead(exponent: number): boolean {
+	isTooFarAhead(exponent: number): boolean {
 		return this.#isLong(exponent) && exponent > MAX_CHECK_FRONTIER_RATIO * this.#dependencies.frontier();
 	}
 
 	/** The rate limit. Returns whether the check may be queued now, and if so, blocks further ones for its duration and a pause. */
-	#passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
+	passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
 		if (now < this.#pausedUntil[reason]) return false;
 		this.#pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
 		return true;
@@ -124,43 +123,13 @@ export class Checks {
 	#queueClaimedPrime(now: number): void {
 		for (const [key, primes] of this.#claimedPrimes) {
 			const exponent = primes.values().next().value!;
-			if (this.#dependencies.trust.isUntrusted(key) && !this.#passRateLimit(now, "prime", exponent)) continue;
+			if (this.#dependencies.trust.isUntrusted(key) && !this.passRateLimit(now, "prime", exponent)) continue;
 			primes.delete(exponent);
 			// Deleting and setting again moves the key to the end of the map.
 			this.#claimedPrimes.delete(key);
 			if (primes.size > 0) this.#claimedPrimes.set(key, primes);
 			return this.add(exponent, "prime");
 		}
-	}
-
-	// Disputes
-
-	/** Records that the results for the exponent contradict each other. Returns true if the dispute is new, or is now between trusted keys. */
-	addDispute(now: number, exponent: number, kind: DisputeKind): boolean {
-		const previousKind = this.#disputes.get(exponent)?.kind;
-		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
-		if (isNew || kind === "many-trusted") this.#disputes.set(exponent, { kind, since: now });
-		if (this.#disputes.size > MAX_QUEUED) for (const evicted of exponentsToEvict(this.#disputes.keys())) this.endDispute(evicted);
-		return isNew && this.#disputes.has(exponent);
-	}
-
-	/** Queues a check for each dispute that this node has to decide now. */
-	queueDisputes(now: number, isResponsible: (exponent: number) => boolean): void {
-		for (const [exponent, { kind, since }] of this.#disputes) {
-			// A majority proves nothing, so every node decides a dispute among many keys by its own test. That is costly, and therefore rate-limited too.
-			const isDue = kind === "many-trusted" || now - since >= DISPUTE_TIMEOUT_MS || isResponsible(exponent);
-			if (!isDue || this.#isTooFarAhead(exponent)) continue;
-			if (kind === "two-trusted" || this.#passRateLimit(now, "dispute", exponent)) this.add(exponent, "dispute");
-		}
-	}
-
-	endDispute(exponent: number): void {
-		this.#disputes.delete(exponent);
-		this.#queues.get("dispute")!.delete(exponent);
-	}
-
-	get disputedExponents(): number[] {
-		return [...this.#disputes.keys()];
 	}
 
 	// Untrusted keys
@@ -170,7 +139,7 @@ export class Checks {
 		const { random, secondsPerTest, trust } = this.#dependencies;
 		if (!trust.isUntrusted(key) || this.#isLong(exponent)) return;
 		const seconds = secondsPerTest(exponent);
-		// Fast nodes start sooner. After their checks, a slow node often has none left to run.
+		// The delay of the first round grows with this node's time for a test. So fast nodes check first, and slow ones often need not check at all.
 		this.#nextRoundAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
 		this.#roundIntervalMs = MIN_ROUND_INTERVAL_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
 		const sample = this.#samples.get(key) ?? { exponents: [], seen: 0 };
@@ -221,7 +190,7 @@ export class Checks {
 	}
 }
 
-/** The highest exponents, because the search reaches them last. */
-function exponentsToEvict(exponents: Iterable<number>): number[] {
-	return [...exponents].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
+/** If the collection is too large, returns its highest exponents, because the search reaches them last. */
+export function exponentsToEvict(exponents: ReadonlySet<number> | ReadonlyMap<number, unknown>): number[] {
+	return exponents.size <= MAX_QUEUED ? [] : [...exponents.keys()].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
 }

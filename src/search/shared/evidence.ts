@@ -1,20 +1,20 @@
-// Draws the conclusions from each new test result, whether it comes from this node or from the journal (signed log) of another key. A result is added to
-// the Knowledge and compared with the other results for its exponent. Then:
+// Draws the conclusions from each new test result: a factor, or the residue (final value) of a primality test. A result comes from this node's own test,
+// or from the journal (signed log) of another node's key. It is added to the Knowledge, which compares it with the other results for its exponent. Then:
 // - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test.
 // - The residue of an untrusted key only postpones this node's test (postponed.ts), and may be tested again (checks.ts).
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
-// - Different residues start a dispute. A key that is shown to be wrong is rejected, and its results no longer count.
-// shared-search.ts calls this class and acts on the Consequences that it returns. Keys are given by the numbers of their journals.
+// - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected, and its results no longer count.
+// shared-search.ts calls this class and acts on the Consequences that it returns. Keys are identified by small numbers; this node's is OWN.
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, saysPrime, toWire } from "../record.ts";
-import { Checks, type DisputeKind } from "./checks.ts";
+import { Checks } from "./checks.ts";
+import { Disputes } from "./disputes.ts";
 import { event, type Journal, type PartDependencies, type TestKind } from "./events.ts";
 import { Postponed } from "./postponed.ts";
 import { OWN, Trust } from "./trust.ts";
@@ -40,15 +40,16 @@ export class Evidence {
 	readonly trust = new Trust();
 	readonly postponed: Postponed;
 	readonly checks: Checks;
+	readonly disputes: Disputes;
 	readonly #dependencies: Dependencies;
-	/** Collects the consequences of the current call. */
+	/** The private methods add to this, and the public method that called them returns it with #takeConsequences(). */
 	#consequences = new Consequences();
 
 	constructor(dependencies: Dependencies) {
-		const { options, secondsPerTest } = dependencies;
+		const { activeKeys, options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
-		const evaluator = { own: OWN, canTestSoon: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS };
+		const evaluator = { ownKey: OWN, isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS };
 		this.knowledge = new Knowledge({ from, to, evaluator });
 		this.knowledge.setTrusted(OWN, true);
 		this.postponed = new Postponed(secondsPerTest);
@@ -59,12 +60,15 @@ export class Evidence {
 			frontier: () => this.knowledge.frontier ?? to ?? Number.POSITIVE_INFINITY,
 			isTestedHere: (exponent) => this.isTestedHere(exponent),
 		});
+		const { checks, knowledge, trust } = this;
+		this.disputes = new Disputes({ checks, knowledge, trust, activeKeys, keyHashOf: (key) => this.#journalOf(key).keyHash });
 	}
 
 	isTestedHere(exponent: number): boolean {
 		return this.knowledge.records(exponent).some(({ key }) => key === OWN);
 	}
 
+	/** Whether the exponent needs no test. */
 	isSettled(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "open" && state !== "disputed";
@@ -76,7 +80,7 @@ export class Evidence {
 		return (["LL", "PRP"] as const).find((kind) => records.some((record) => record.kind === kind));
 	}
 
-	/** Adds the results in a batch that was fetched from a peer. */
+	/** Adds the results in a batch, a signed part of a journal, that was fetched from a peer. The log calls a batch a page. */
 	addBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
 		const records = recordsOf(batch);
 		const tests = records.filter((record) => record.kind !== "factor" && record.isByProof !== true);
@@ -97,11 +101,13 @@ export class Evidence {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
 		const isClaimed = this.knowledge.records(exponent).some(({ key, kind, res64 }) => key !== OWN && isResidueOfPrime(kind, res64));
-		if (this.#addOwnResult(now, result)) {
+		const isRepeated = !this.#addOwnResult(now, result);
+		if (isRepeated) this.#rejectContradictingKeys(exponent);
+		else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
-		} else this.#rejectContradictingKeys(exponent);
+		}
 		if (saysPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isPrimeCheck && !isClaimed });
 		return this.#takeConsequences();
 	}
@@ -160,7 +166,7 @@ export class Evidence {
 	}
 
 	#postponeIfUntrusted(now: number, key: number, exponent: number): void {
-		if (!this.trust.isUntrusted(key) || this.knowledge.hasResult(exponent)) return;
+		if (!this.trust.isUntrusted(key) || this.knowledge.states.hasResult(exponent)) return;
 		this.postponed.add(now, exponent, key, this.knowledge.table.countOf(key));
 		if (this.postponed.has(now, exponent)) this.#consequences.postponed.push(exponent);
 	}
@@ -170,27 +176,15 @@ export class Evidence {
 		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
 		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
 		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		const dispute = this.#disputeCausedBy(key, effect);
-		if (dispute === null) this.checks.endDispute(exponent);
-		else if (this.checks.addDispute(now, exponent, dispute)) this.#dependencies.emit(event("disputed", { exponent }));
-		if (effect.type === "irrelevant" || this.knowledge.hasResult(exponent)) this.#onResolved(exponent);
+		const disputeKind = this.disputes.kindCausedBy(key, effect);
+		if (disputeKind === null) this.disputes.end(exponent);
+		else if (this.disputes.add(now, exponent, disputeKind)) this.#dependencies.emit(event("disputed", { exponent }));
+		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
 	}
 
 	#onResolved(exponent: number): void {
 		this.postponed.delete(exponent);
 		this.#consequences.resolved.push(exponent);
-	}
-
-	// Disputes
-
-	#disputeCausedBy(key: number, { agrees, contradicts, wrongKeys }: Effect): DisputeKind | null {
-		const { trust } = this;
-		const opponents = contradicts.filter((other) => !trust.isRejected(other));
-		// There is nothing to decide if one side is known to be wrong. This node's own key is never rejected, so it needs a condition of its own.
-		if (opponents.length === 0 || trust.isRejected(key) || wrongKeys.includes(OWN)) return null;
-		if (!trust.isTrusted(key) || !opponents.some((other) => trust.isTrusted(other))) return "untrusted";
-		const trustedCount = [key, ...opponents, ...agrees].filter((other) => trust.isTrusted(other)).length;
-		return trustedCount > 2 ? "many-trusted" : "two-trusted";
 	}
 
 	/** Call this when this node is certain of its residue, from a proof or from two equal tests. Rejects every key with another residue of that kind. */
@@ -200,31 +194,12 @@ export class Evidence {
 			const ownRecords = records.filter((record) => record.key === OWN && record.kind === kind);
 			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64)) this.#reject(key, "false-residue", exponent);
 		}
-		this.checks.endDispute(exponent);
-	}
-
-	/** Of the trusted, working keys that have not tested a disputed exponent, the one with the highest weight for it is responsible (rendezvous hashing). */
-	queueDisputes(now: number): void {
-		this.checks.queueDisputes(now, (exponent) => {
-			const weightOf = (key: number): number => weight(this.#journalOf(key).keyHash, exponent);
-			const testers = new Set(this.knowledge.records(exponent).map(({ key }) => key));
-			const others = [...this.#dependencies.activeKeys()].filter((key) => !testers.has(key) && this.trust.isTrusted(key));
-			return !testers.has(OWN) && others.every((key) => weightOf(key) < weightOf(OWN));
-		});
-	}
-
-	/** Ends the disputes in which all remaining keys agree, after some keys were rejected or forgotten. */
-	#endObsoleteDisputes(): void {
-		for (const exponent of this.checks.disputedExponents) {
-			const records = this.knowledge.records(exponent).filter(({ key, kind }) => kind !== "factor" && !this.trust.isRejected(key));
-			const hasConflict = records.some((a) => records.some((b) => a.kind === b.kind && a.res64 !== b.res64));
-			if (!hasConflict) this.checks.endDispute(exponent);
-		}
+		this.disputes.end(exponent);
 	}
 
 	// Keys
 
-	/** The key's results count from now on, and may show other keys to be wrong. exponent: that of the last confirmation; null during a restart. */
+	/** Makes the key's results count, which may show other keys to be wrong. `exponent` is the confirmed one that earned the trust; null during a restart. */
 	#onKeyTrusted(key: number, exponent: number | null): void {
 		// Another key that became trusted in the same step may already have shown this one to be wrong.
 		if (!this.trust.isTrusted(key)) return;
@@ -246,25 +221,22 @@ export class Evidence {
 		for (const other of noLongerTrusted) this.knowledge.setTrusted(other, false);
 		this.knowledge.reject(key);
 		this.#copyTrustToJournals([key, ...noLongerTrusted]);
-		this.#cancelChecksAndPostponements(key);
-		this.#consequences.rejected.push(key);
-		this.#endObsoleteDisputes();
-		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
-	}
-
-	#cancelChecksAndPostponements(key: number): void {
 		this.checks.forget(key);
 		this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
+		this.#consequences.rejected.push(key);
+		this.disputes.endObsolete();
+		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
 	}
 
 	/** Forgets these keys, which must not be trusted, and all their results. */
 	forget(keys: readonly number[]): void {
 		for (const key of keys) {
-			this.#cancelChecksAndPostponements(key);
+			this.checks.forget(key);
+			this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 			this.trust.forget(key);
 		}
 		this.knowledge.forget(keys);
-		this.#endObsoleteDisputes();
+		this.disputes.endObsolete();
 	}
 
 	#journalOf(key: number): Journal {
@@ -281,7 +253,7 @@ export class Evidence {
 
 	// Restarts
 
-	/** Stores the lists of trusted and rejected keys if they have changed. */
+	/** Stores the lists of trusted ("known") and rejected ("wrong") keys if they have changed. */
 	storeTrust(): void {
 		const { trust } = this;
 		if (!trust.isDirty) return;
@@ -313,12 +285,13 @@ export class Evidence {
 		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) => newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)));
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;
-		// Each row begins with the journal index, the exponent and the kind.
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
+			const exponent = rows[row + 1]!;
+			const kind = rows[row + 2];
 			if (key === NOBODY) continue;
-			this.#postponeIfUntrusted(now, key, rows[row + 1]!);
-			if (rows[row + 2] !== FACTOR) this.checks.sample(now, key, rows[row + 1]!);
+			this.#postponeIfUntrusted(now, key, exponent);
+			if (kind !== FACTOR) this.checks.sample(now, key, exponent);
 		}
 		// No test has started yet, so the consequences can be discarded.
 		this.#takeConsequences();

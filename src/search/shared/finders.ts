@@ -18,7 +18,7 @@ interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journal
 
 /** A limit is needed because anybody can claim false primes. */
 const MAX_OBSERVATIONS = 4_096;
-/** Only each key's statements about the highest primes are remembered, because only the largest prime can still get another finder. */
+/** Of each key, only the statements about the highest primes are remembered, because the protocol revises the credit only for the largest prime. */
 const MAX_STATEMENTS_PER_KEY = 4;
 /** The points for a statement in which a key names itself. They are less than any witness gives, so they only break ties. */
 const SELF_CLAIM_POINTS = { trusted: 1 / 2, untrusted: 1 / 4 };
@@ -51,14 +51,12 @@ export class Finders {
 		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
 	}
 
-	/**
-	 * The evidence that this key found the prime. Each witness gives 12 points to the first key that it names, 11 to the second, and so on. An untrusted key
-	 * gets 6 points less, so it ranks below every trusted one: a node that runs no tests can lease exponents too.
-	 */
+	/** The evidence that this key found the prime. Each witness gives 12 points to the first key that it names, 11 to the second, and so on. */
 	scoreOf(exponent: number, key: string): number {
 		const { journals, trust } = this.#dependencies;
 		const number = journals.table.find(key)?.number;
 		const isTrusted = number !== undefined && trust.isTrusted(number);
+		// Anybody can lease exponents without testing them. So an untrusted key gets 6 points less, which ranks it below every trusted one.
 		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
 		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
 		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;

@@ -1,7 +1,7 @@
-// Helps the scheduler choose work. Exponents are tested in blocks, and a node reserves blocks by announcing a lease. FreeBlocks finds the window: the lowest
-// blocks that need tests and that nobody else has reserved. chooseBlocks() then picks some of them.
-// Leases cost nothing, so they must not be able to stall the search: untrusted keys together can reserve only part of the window, and every reservation
-// times out. It times out sooner in the endgame, when no other block of a finite range is left. A block is identified by its first exponent.
+// Helps the scheduler choose work. Exponents are tested in blocks, each identified by its first exponent. A node reserves blocks by announcing a lease that
+// is signed with its key. FreeBlocks finds the window: the lowest blocks that need tests and that nobody has reserved. chooseBlocks() picks some of them.
+// Keys and leases cost nothing, so they must not be able to stall the search. Untrusted keys, whose results are not confirmed yet, can together reserve only
+// a limited number of blocks, and every reservation times out. It times out sooner in the endgame, when no other block of a finite range is left.
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { MIN_LEASE_SECONDS } from "../limits.ts";
@@ -15,11 +15,9 @@ interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "opt
 	readonly evidence: Evidence;
 	readonly leases: Leases;
 	readonly own: OwnBlocks;
-	/** Whether this node has just cancelled a running test in the block to leave it to another key. */
-	readonly wasYielded: (block: number) => boolean;
 }
 
-/** Untrusted keys together can reserve this fraction of the window's size. Otherwise thousands of new keys could lease every block. */
+/** A window of n blocks skips at most this fraction of n for leases of untrusted keys. The other blocks that they lease are "contested", and may be taken. */
 const MAX_UNTRUSTED_FRACTION = 1 / 2;
 
 /** How long other keys can reserve a block without finishing it: a fixed time plus the time of a number of tests on this node. */
@@ -33,7 +31,7 @@ const TIMEOUTS = {
 type Timeout = keyof typeof TIMEOUTS;
 
 export interface FreeBlock extends OpenBlock {
-	/** How long the block has been free, in multiples of MIN_LEASE_SECONDS; null if untrusted keys lease it beyond their share. */
+	/** How long the block has been free, in multiples of MIN_LEASE_SECONDS; null if it is contested. */
 	readonly age: number | null;
 }
 
@@ -54,8 +52,8 @@ export class FreeBlocks {
 		const { knowledge, postponed, trust } = evidence;
 		const visited = new Set<number>();
 		let untrustedCount = 0;
-		/** The blocks that untrusted keys lease beyond their share. */
 		const contested = new Set<number>();
+		// openBlocks() calls this for each block that needs tests, in ascending order, until it has found enough.
 		const isTaken = (block: number): boolean => {
 			visited.add(block);
 			const keys = this.#holders(now, block, "normal");
@@ -72,6 +70,7 @@ export class FreeBlocks {
 			const isTakenInEndgame = (block: number): boolean => own.has(block) || this.#isReservedInEndgame(now, block);
 			blocks = knowledge.openBlocks(limit, isTakenInEndgame, (exponent) => postponed.hasInEndgame(now, exponent));
 		}
+		// Forget the blocks that are finished or outside of the window.
 		for (const block of this.#reservedSince.keys()) if (!visited.has(block)) this.#reservedSince.delete(block);
 		const free = blocks.filter(({ start }) => !contested.has(start));
 		this.#freeSince = new Map(free.map(({ start }) => [start, this.#freeSince.get(start) ?? now]));
@@ -81,7 +80,7 @@ export class FreeBlocks {
 		});
 	}
 
-	/** The other keys that reserve the block; none if its reservation has timed out. */
+	/** The other keys that reserve the block; none if its reservation has timed out. Starts the timeout if the reservation is new. */
 	#holders(now: number, block: number, timeout: Timeout): readonly number[] {
 		const keys = this.#dependencies.leases.reservedBy(now, block);
 		if (keys.length > 0 && !this.#reservedSince.has(block)) this.#reservedSince.set(block, now);
@@ -89,10 +88,10 @@ export class FreeBlocks {
 	}
 
 	#isReservedInEndgame(now: number, block: number): boolean {
-		const { evidence, wasYielded } = this.#dependencies;
+		const { evidence, own } = this.#dependencies;
 		if (this.#holders(now, block, "endgameUntrusted").length > 0) return true;
-		// A block that this node has just yielded is left to its holder for the longer time, even if that key is untrusted.
-		return this.#holders(now, block, "endgame").some((key) => wasYielded(block) || evidence.trust.isTrusted(key));
+		// The longer timeout applies to trusted keys, and to any key for which this node has just cancelled its own test in the block.
+		return this.#holders(now, block, "endgame").some((key) => block === own.yieldedBlock || evidence.trust.isTrusted(key));
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout): boolean {
@@ -109,19 +108,17 @@ interface Choice {
 	readonly secondsPerTest: (exponent: number) => number;
 }
 
-// The score of a block is its rendezvous weight, from 0 to 1, plus these bonuses.
+// The score of a block is a pseudo-random weight from 0 to 1, plus the bonuses below. The weights differ from key to key (rendezvous hashing), so nodes
+// that choose at the same time rarely choose the same blocks.
 
 /** For the lowest block; it falls to 0 across the window. If it were as large as the weight, all nodes would choose the same few blocks. */
 const POSITION_BONUS = 1 / 4;
 /** Per unit of age. At an age of 1/3 it outweighs everything else, so no block is left behind. */
 const AGE_BONUS = 4;
-/** Replaces the age bonus if untrusted keys lease the block, which then ranks below all free ones. */
+/** Replaces the age bonus of a contested block, which then ranks below all free ones. */
 const CONTESTED_BONUS = -2;
 
-/**
- * Chooses the blocks with the highest scores, at least one, and returns them in ascending order. The weights differ from key to key (rendezvous hashing),
- * so nodes that choose at the same time rarely choose the same blocks.
- */
+/** Chooses the blocks with the highest scores, at least one, and returns them in ascending order. */
 export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, maxBlocks, secondsPerTest }: Choice): OpenBlock[] {
 	const scored = window.map((block, index) => {
 		const ageBonus = block.age === null ? CONTESTED_BONUS : AGE_BONUS * block.age;

@@ -6,14 +6,14 @@ import { BATCH_INTERVAL_MS, EVICTION_FRACTION, MAX_BLOCKS_PER_LEASE, MIN_LEASE_S
 import type { SignedLease } from "../payloads.ts";
 
 const MAX_KEYS = 4_096;
-/** The base quota of a new key is the number of tests that one worker here runs in WORK_PER_LEASE_MS, but at least this until its results are due. */
-const MIN_INITIAL_QUOTA = 8;
-/** The base quota of a new key if a single test takes longer than WORK_PER_LEASE_MS: one block for each worker of a large machine. */
-const LONG_TEST_QUOTA = 16;
+/** A key is "new", and a result "recent", for MIN_LEASE_SECONDS plus the time of this many tests: enough for a node 20 times as slow as this one. */
+const RECENT_TESTS = 25;
 /** The base quota of a key that is no longer new, and so has had time to deliver results. */
 const ESTABLISHED_QUOTA = 2;
-/** "Recent" and "new" mean within MIN_LEASE_SECONDS plus the time of this many tests. That suffices for a node with a twentieth of this node's speed. */
-const RECENT_TESTS = 25;
+/** The base quota of a new key if a single test takes longer than WORK_PER_LEASE_MS: one block for each worker of a large machine. */
+const LONG_TEST_QUOTA = 16;
+/** With shorter tests, a new key gets one block for each test that fits into WORK_PER_LEASE_MS, but at least this many until its first results are due. */
+const MIN_INITIAL_QUOTA = 8;
 /** This many results earn the quota for a full lease. */
 const MAX_COUNTED_RESULTS = MAX_BLOCKS_PER_LEASE / 2;
 
@@ -111,7 +111,7 @@ export class Leases {
 		return [...this.#byKey.values()].filter(({ blocks }) => blocks.length > 0);
 	}
 
-	/** The quota depends on how long a test near this exponent takes. */
+	/** How many of its blocks the key reserves. That depends on how long a test near this exponent takes on this node. */
 	#quota(now: number, { activeSince, resultTimes }: Holder, exponent: number): number {
 		const recentSince = this.#recentSince(now, exponent);
 		const earned = 2 * resultTimes.filter((time) => time >= recentSince).length;

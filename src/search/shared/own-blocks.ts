@@ -5,8 +5,10 @@ import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
 import { leaseText, type SignedLease } from "../payloads.ts";
 import type { PartDependencies } from "./events.ts";
+import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign"> {
+	readonly tests: Pick<RunningTests, "cancel" | "has">;
 	/** Sends a new lease to peers. */
 	readonly announce: (lease: SignedLease) => void;
 }
@@ -21,6 +23,8 @@ export class OwnBlocks {
 	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
 	readonly #finishedAt = new Map<number, number>();
+	/** The block in which a running test was cancelled to leave it to another node (conflicts.ts). Reset when any test ends with a result. */
+	yieldedBlock: number | undefined;
 	/** The latest lease; null before the first one, and after the search has stopped. */
 	lease: SignedLease | null = null;
 	/** The number of the latest lease, even if that was before a restart. */
@@ -46,16 +50,29 @@ export class OwnBlocks {
 		return this.#open.has(block);
 	}
 
-	openIn(block: number): number[] {
-		return [...(this.#open.get(block) ?? [])];
+	/** The exponents whose tests have not started yet, ascending. */
+	get waiting(): number[] {
+		return this.blocks.flatMap((block) => [...this.#open.get(block)!].filter((exponent) => !this.#dependencies.tests.has(exponent)));
+	}
+
+	runningIn(block: number): number[] {
+		return [...(this.#open.get(block) ?? [])].filter((exponent) => this.#dependencies.tests.has(exponent));
 	}
 
 	add({ start, open }: OpenBlock): void {
 		this.#open.set(start, new Set(open));
 	}
 
-	delete(block: number): void {
+	/** Removes the block, and cancels its tests. */
+	drop(block: number): void {
+		for (const exponent of this.runningIn(block)) this.#dependencies.tests.cancel(exponent, "leased");
 		this.#open.delete(block);
+	}
+
+	/** Drops the blocks, and announces a lease without them. */
+	giveUp(now: number, blocks: readonly number[]): void {
+		for (const block of blocks) this.drop(block);
+		this.renew(now);
 	}
 
 	/** The exponent has a result, from this node or another one. */

@@ -1,7 +1,7 @@
 // Decides which proofs of other keys this node downloads and checks. A proof is a file that shows that a PRP test was done correctly, and checking it takes
 // a small fraction of the time of the test. A key offers a proof by describing the file in its journal (its signed log of results).
-// A job to check a proof starts in two ways. Either it is this node's turn: the nodes take turns for each offer, so that usually only the first has to
-// check it. Or checks.ts wants the exponent tested again, and checking a proof is the cheaper way. evidence.ts draws the conclusions from the verdict.
+// A job downloads and checks one proof. It starts in one of two ways. Either it is this node's turn: the nodes check each offer one after the other, until one
+// has confirmed it. Or checks.ts wants the exponent tested again, and checking a proof is cheaper. evidence.ts draws the conclusions from the verdict.
 import type { Batch } from "../batch.ts";
 import { fnv1a, weight } from "../blocks.ts";
 import { BATCH_INTERVAL_MS, MAX_CHECK_FRONTIER_RATIO, MAX_CONCURRENT_PROOFS, MAX_TRUST_CHECK_MS } from "../limits.ts";
@@ -17,7 +17,7 @@ interface Dependencies extends Pick<PartDependencies, "activeKeys" | "emit" | "j
 	readonly evidence: Evidence;
 }
 
-/** The limit for the offers of other keys, and separately for this node's own proofs. */
+/** How many offers of other keys are remembered, and how many proofs of this node. */
 const MAX_PROOFS = 1_024;
 /** The time from one node's turn to the next node's. Most proofs are downloaded and checked within it. */
 const TURN_MS = 30_000;
@@ -91,14 +91,14 @@ export class Proofs {
 		if (this.#ownProofs.size < MAX_PROOFS) this.#ownProofs.set(exponent, { hash, madeAt: now });
 	}
 
-	/** Tries to replace a repeated test by the check of a proof. Returns false if the caller has to run the test. */
+	/** Tries to replace a repeated test by the check of a proof. Returns false if the caller has to run the test, as it does for a claimed prime. */
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		if (reason === "prime" || this.#bestOffer(exponent) === undefined || this.#isResolvedHere(exponent)) return false;
 		this.#jobs.set(exponent, { ...this.#jobs.get(exponent), reason });
 		return true;
 	}
 
-	/** Called once a second. */
+	/** Called once a second. Creates a job for each offer whose turn has come, and starts the downloads. */
 	onTick(now: number): void {
 		for (const offer of this.#offers) {
 			if (now < offer.turnAt || this.#jobs.has(offer.exponent)) continue;
@@ -110,7 +110,7 @@ export class Proofs {
 		this.#startDownloads(now);
 	}
 
-	/** Returns nothing if the check has shown nothing about the exponent. */
+	/** The engine has checked a downloaded file. Returns the consequences, unless the file was the wrong one or could not be checked. */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
 		const job = this.#jobs.get(exponent);
 		if (job?.offer === undefined) return;
@@ -118,6 +118,7 @@ export class Proofs {
 		// The peer sent a file with the wrong hash. The next peer may have the right one.
 		if (verdict.type === "wrong-file") return this.fetcher.tryNextPartner(now, exponent);
 		if (verdict.type === "failed") return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
+		// The residue that the file proves, which need not be the claimed one; null if the proof is invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
 		this.#endJob(exponent);
@@ -174,12 +175,10 @@ export class Proofs {
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 
-	/**
-	 * The trusted, working keys take their turns in descending order of a pseudo-random weight (rendezvous hashing). The prover cannot simply put an
-	 * accomplice first, because the weights depend on the hash of the batch, and because new keys are not trusted.
-	 */
+	/** The trusted, working keys take their turns in descending order of a pseudo-random weight (rendezvous hashing). */
 	#countEarlierTurns(prover: Journal, exponent: number): number {
 		const { activeKeys, evidence, journals } = this.#dependencies;
+		// The prover cannot simply put an accomplice first, because the weights depend on the hash of its batch, and because new keys are not trusted.
 		const salt = fnv1a(prover.hash);
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash ^ salt, exponent);
 		const others = [...activeKeys()].filter((key) => key !== prover.number && evidence.trust.isTrusted(key));

@@ -13,7 +13,7 @@ export interface Test {
 	readonly kind?: TestKind | undefined;
 }
 
-/** Covers all tests that the engine runs side by side in vector lanes. */
+/** A test counts as short up to this duration. That includes all tests that the engine runs side by side in the lanes of vector instructions. */
 const MAX_SHORT_TEST_SECONDS = 7;
 /** Enough to fill a worker's vector lanes. More are requested only while each worker has less than a second of work. */
 const TESTS_PER_WORKER = 12;
@@ -23,7 +23,7 @@ const MIN_LOGGED_LOSS_SECONDS = 1;
 export class RunningTests {
 	readonly #dependencies: Dependencies;
 	readonly #tests = new Map<number, Test>();
-	/** The exponents that the protocol is testing, outside of the search, because a peer has announced them as primes. */
+	/** Claim tests: the protocol layer is testing these exponents outside of the search, because a peer has announced them as primes. */
 	readonly #claimTests = new Set<number>();
 	/** The exponents in #tests that are held back from the engine, because the protocol's test may make them unnecessary. */
 	readonly #heldBack = new Set<number>();
@@ -38,9 +38,12 @@ export class RunningTests {
 		return this.#tests.size;
 	}
 
-	/** Undefined if the exponent is not being tested. */
 	reasonOf(exponent: number): Test["reason"] | undefined {
 		return this.#tests.get(exponent)?.reason;
+	}
+
+	has(exponent: number): boolean {
+		return this.#tests.has(exponent);
 	}
 
 	isCheck(exponent: number): boolean {

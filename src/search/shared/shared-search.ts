@@ -97,7 +97,7 @@ export class SharedSearch {
 		this.#smallDoneUpTo = smallRange.from - 1;
 		this.small = new Alone({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
 			this.#smallDoneUpTo = exponent;
-			this.evidence.knowledge.setOwnResult(exponent, isPrime);
+			this.evidence.knowledge.setSmallResult(exponent, isPrime);
 		});
 	}
 
@@ -171,7 +171,7 @@ export class SharedSearch {
 				return this.#onTested(now, input.exponent, input.outcome);
 			case "test-failed":
 				this.#feedSmallSearch(input);
-				if (tests.onEnded(input.exponent, false) === "own-block") scheduler.giveUp(now, [blockOf(input.exponent).start]);
+				if (tests.onEnded(input.exponent, false) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
@@ -237,7 +237,7 @@ export class SharedSearch {
 		scheduler.onTick(now);
 		proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
-		evidence.queueDisputes(now);
+		evidence.disputes.queueChecks(now);
 	}
 
 	// Start-up
@@ -245,12 +245,12 @@ export class SharedSearch {
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
 		this.#restored = restored;
-		// A stored lease shows that an earlier run finished the small exponents, so the list of known primes can replace their tests.
+		// A node leases blocks only after it has tested the small exponents. So if a lease is stored, their results are taken from the list of known primes.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
 			for (const exponent of exponentsAbove(this.#smallDoneUpTo)) {
 				if (exponent >= MIN_SHARED_EXPONENT) break;
-				evidence.knowledge.setOwnResult(exponent, isKnown(exponent));
+				evidence.knowledge.setSmallResult(exponent, isKnown(exponent));
 			}
 		}
 		journals.restore(now, restored);
@@ -289,7 +289,7 @@ export class SharedSearch {
 		const { evidence, proofs, scheduler, tests } = this;
 		for (let check = evidence.checks.next(now); check !== undefined; check = evidence.checks.next(now)) {
 			const { exponent, reason } = check;
-			if (tests.reasonOf(exponent) !== undefined || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			if (tests.has(exponent) || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
 		const exponent = this.isSearching ? scheduler.next(now) : undefined;
@@ -313,7 +313,8 @@ export class SharedSearch {
 	#onTested(now: number, exponent: number, outcome: TestOutcome): void {
 		const reason = this.tests.onEnded(exponent, true);
 		if (reason === undefined) return;
-		this.scheduler.onTested(now, exponent);
+		this.scheduler.own.yieldedBlock = undefined;
+		this.scheduler.own.onResolved(now, exponent);
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason === "prime");
 		this.#apply(now, consequences);
 		const proof = outcome.kind === "factor" ? undefined : outcome.proof;
@@ -339,7 +340,7 @@ export class SharedSearch {
 	/** Adjusts this node's own work to new results, and reports primes. */
 	#apply(now: number, { resolved, postponed, trusted, rejected, primes }: Consequences): void {
 		const { finders, journals, scheduler, tests } = this;
-		for (const exponent of postponed) scheduler.postpone(exponent);
+		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
 		for (const key of trusted) scheduler.onKeyTrusted(now, key);
 		for (const key of rejected) scheduler.leases.forget(key);
 		for (const exponent of resolved) {

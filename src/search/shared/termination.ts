@@ -23,12 +23,12 @@ export class Termination {
 	}
 
 	get #isRangeResolved(): boolean {
-		return this.#search.small.isDone && this.#search.evidence.knowledge.isResolved;
+		return this.#search.small.isDone && this.#search.evidence.knowledge.frontier === null;
 	}
 
 	/** Called after each input. Returns the event that reports the end of the range, but only once. */
 	update(now: number): SharedEventOutput[] {
-		// The timeout does not wait for unwritten results: false claims could cause new checks, and so new results, without end.
+		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node here forever, by provoking one check after another.
 		this.#resolvedSince = this.#isRangeResolved ? (this.#resolvedSince ?? now) : null;
 		const { journals, options, scheduler } = this.#search;
 		const { from, to } = options;

@@ -24,7 +24,7 @@ function proved(res64: string): ResultRecord {
 
 /** Adds records in this order. Returns the effect of the last one. Keys 1 to 5 are trusted, the others are not. 1 is the node's own key. */
 function after(...records: readonly (readonly [key: number, record: ResultRecord])[]): { readonly effect: Effect; readonly state: string } {
-	const known = new Knowledge({ evaluator: { own: 1, canTestSoon: () => true } });
+	const known = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
 	for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
 	let effect = DUPLICATE;
 	for (const [key, record] of records) effect = known.add(key, record);
@@ -106,7 +106,7 @@ describe("a new record", () => {
 	});
 
 	it("can decide a dispute once its key becomes trusted", () => {
-		const known = new Knowledge({ evaluator: { own: 1, canTestSoon: () => true } });
+		const known = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
 		known.setTrusted(1, true);
 		known.setTrusted(2, true);
 		known.add(1, ll(RIGHT));
@@ -129,7 +129,7 @@ describe("a new record", () => {
 describe("a node that can test the exponent soon", () => {
 	const OWN = 5;
 	const evaluated = (...records: readonly (readonly [key: number, res64: string])[]): unknown => {
-		const known = new Knowledge({ evaluator: { own: OWN, canTestSoon: () => true } });
+		const known = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => true } });
 		for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
 		const effects = records.map(([key, res64]) => known.add(key, ll(res64)));
 		return [known.state(P), effects.at(-1)?.wrongKeys];
@@ -149,7 +149,7 @@ describe("a node that can test the exponent soon", () => {
 describe("a node for which a test would take long", () => {
 	const OWN = 5;
 	const evaluated = (...records: readonly (readonly [key: number, record: ResultRecord])[]): readonly [string, unknown] => {
-		const known = new Knowledge({ evaluator: { own: OWN, canTestSoon: () => false } });
+		const known = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => false } });
 		for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
 		const effects = records.map(([key, record]) => known.add(key, record));
 		return [known.state(P), effects.at(-1)?.wrongKeys];

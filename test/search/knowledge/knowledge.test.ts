@@ -110,7 +110,7 @@ class Pair {
 		} else {
 			const exponent = exponentAt(this.#start, step.offset);
 			this.oracle.ownResults.set(exponent, step.prime);
-			this.known.setOwnResult(exponent, step.prime);
+			this.known.setSmallResult(exponent, step.prime);
 		}
 	}
 
@@ -119,7 +119,6 @@ class Pair {
 		const [start, end] = [this.#start, this.#start + 2 * WIDTH];
 		for (const exponent of within({ start, end })) expect(known.state(exponent), String(exponent)).toBe(oracle.state(exponent));
 		expect(known.frontier).toBe(oracle.frontier(end));
-		expect(known.isResolved).toBe(oracle.frontier(end) === null);
 		const blocks = oracle.openBlocks(end);
 		expect(known.openBlocks(blocks.length, () => false)).toEqual(blocks);
 		expect(known.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(known.openBlocks(2, () => false).slice(1));
@@ -198,9 +197,8 @@ describe("Knowledge", () => {
 
 	it("reports a bounded range as resolved only when all of it was checked", () => {
 		const known = new Knowledge({ from: 100_000, to: 200_000 });
-		expect(known.isResolved).toBe(false);
-		for (const exponent of primesBetween(100_000, 200_001)) if (!refutes(exponent)) known.setOwnResult(exponent, false);
-		expect(known.isResolved).toBe(true);
+		expect(known.frontier).not.toBeNull();
+		for (const exponent of primesBetween(100_000, 200_001)) if (!refutes(exponent)) known.setSmallResult(exponent, false);
 		expect(known.frontier).toBeNull();
 		expect(known.openBlocks(10, () => false)).toEqual([]);
 	});

@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { CONFIRMATIONS_FOR_TRUST, BATCH_INTERVAL_MS } from "../../../src/search/limits.ts";
 import { Checks } from "../../../src/search/shared/checks.ts";
+import { Disputes } from "../../../src/search/shared/disputes.ts";
+import { Trust } from "../../../src/search/shared/trust.ts";
 
 /** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;
@@ -16,6 +18,11 @@ function newChecks(trustedAtWork = 0, search = { frontier: 5_000 }): Checks {
 		isTestedHere: () => false,
 		activeTrustedCount: () => trustedAtWork,
 	});
+}
+
+/** No other node is working, so this one is responsible for every dispute. */
+function newDisputes(checks: Checks): Disputes {
+	return new Disputes({ checks, knowledge: { records: () => [] }, trust: new Trust(), activeKeys: () => [], keyHashOf: () => 0 });
 }
 
 /** The key publishes a new residue. */
@@ -58,31 +65,33 @@ test("results far above the search are checked only when it comes near", () => {
 
 test.each(["two-trusted", "untrusted"] as const)("disputes far above the search do not delay other disputes: %o", (dispute) => {
 	const checks = newChecks(0, { frontier: 1_000_000 });
-	for (let disputed = 0; disputed < 10_000; disputed++) checks.addDispute(0, 200_000_000 + disputed, dispute);
-	expect(checks.addDispute(0, 1_000_003, dispute)).toBe(true);
-	checks.queueDisputes(0, () => true);
+	const disputes = newDisputes(checks);
+	for (let disputed = 0; disputed < 10_000; disputed++) disputes.add(0, 200_000_000 + disputed, dispute);
+	expect(disputes.add(0, 1_000_003, dispute)).toBe(true);
+	disputes.queueChecks(0);
 	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "dispute" });
 	expect(checks.next(0)).toBeUndefined();
 });
 
 test("a dispute among many trusted keys is reported once, however many records follow", () => {
-	const checks = newChecks();
+	const disputes = newDisputes(newChecks());
 	const reported = (["untrusted", "two-trusted", "many-trusted", "many-trusted", "two-trusted"] as const).map((dispute) =>
-		checks.addDispute(0, 5_003, dispute),
+		disputes.add(0, 5_003, dispute),
 	);
 	expect(reported).toEqual([true, true, false, false, false]);
 });
 
 test("false primes and contradicting results of new keys take only a small part of a node's time", () => {
 	const checks = newChecks(0, { frontier: 1_000_000 });
+	const disputes = newDisputes(checks);
 	const TEST_MS = 100_000;
 	let tested = 0;
 	for (let key = UNTRUSTED; key < 1_000; key++) {
 		publish(checks, key, 1_000_003 + key, "0".repeat(16));
-		checks.addDispute(0, 1_010_003 + key, "untrusted");
+		disputes.add(0, 1_010_003 + key, "untrusted");
 	}
 	for (let now = 0; now < 100 * TEST_MS; now += 1_000) {
-		checks.queueDisputes(now, () => true);
+		disputes.queueChecks(now);
 		while (checks.next(now) !== undefined) tested++;
 	}
 	expect(tested).toBeGreaterThan(10);

@@ -1,0 +1,51 @@
+// Resolves conflicts between leases. A node reserves blocks of exponents by announcing a lease that is signed with its key. Announcements take time to
+// spread, so two nodes may lease the same block. Then both compute a pseudo-random weight from each key and the block (rendezvous hashing), and the node
+// with the lower weight yields the block, unless it has already done much work there. A block is identified by its first exponent. Used by scheduler.ts.
+// A key is represented by its Journal, the entry for its log of results.
+import { weight } from "../blocks.ts";
+import type { Journal, PartDependencies } from "./events.ts";
+import type { FreeBlocks } from "./free-blocks.ts";
+import type { Leases } from "./leases.ts";
+import type { OwnBlocks } from "./own-blocks.ts";
+
+export interface ConflictDependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "shareDone"> {
+	readonly free: Pick<FreeBlocks, "hasTimedOut">;
+	readonly leases: Leases;
+	readonly own: OwnBlocks;
+}
+
+/** A test with this much work done is never yielded. Nodes that start together do about as much before they receive each other's leases. */
+const MAX_YIELDED_WORK_SECONDS = 10;
+
+/** Yields the blocks to which the other key has the better claim. Returns true if this node keeps any block that the other key has reserved too. */
+export function resolveConflicts(now: number, other: Journal, previouslyLeased: readonly number[], parts: ConflictDependencies): boolean {
+	const { journals, leases, own } = parts;
+	let keepsAny = false;
+	for (const block of leases.blocksOf(other.number)) {
+		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
+		// A key that leases a contested block a second time has refused to yield, presumably because it has done much work there.
+		const hasBetterClaim = outranks(other, journals.table.own, block) || previouslyLeased.includes(block);
+		if (!hasBetterClaim || !tryToYield(now, block, parts)) keepsAny = true;
+	}
+	return keepsAny;
+}
+
+/** Returns false if this node keeps the block after all, for example because others have held it too long without finishing it. */
+function tryToYield(now: number, block: number, { free, own, secondsPerTest, shareDone }: ConflictDependencies): boolean {
+	const running = own.runningIn(block);
+	const hasDoneMuchWork = running.some((exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS);
+	if (hasDoneMuchWork || free.hasTimedOut(now, block, "normal")) return false;
+	if (running.length > 0) {
+		// Running tests are yielded only once between two results. Otherwise an attacker with a better key for every block could stop all tests.
+		if (own.yieldedBlock !== undefined) return false;
+		own.yieldedBlock = block;
+	}
+	own.drop(block);
+	return true;
+}
+
+/** Whether a's key has a higher weight for the block than b's. The smaller key wins a tie. */
+function outranks(a: Journal, b: Journal, block: number): boolean {
+	const difference = weight(a.keyHash, block) - weight(b.keyHash, block);
+	return difference === 0 ? a.key < b.key : difference > 0;
+}

@@ -1,0 +1,87 @@
+// Tracks disputes: exponents for which different keys (the signing keys of nodes) have published contradicting results. A node decides a dispute by a
+// check, that is, by testing the exponent itself. So that usually only one node does this work, all nodes compute which of them is responsible.
+// evidence.ts reports each new result to this class, and checks.ts queues the checks. Keys are identified by small numbers.
+import { weight } from "../blocks.ts";
+import type { Effect } from "../knowledge/evaluation.ts";
+import type { Knowledge } from "../knowledge/knowledge.ts";
+import { type Checks, exponentsToEvict } from "./checks.ts";
+import { OWN, type Trust } from "./trust.ts";
+
+interface Dependencies {
+	readonly checks: Checks;
+	readonly knowledge: Pick<Knowledge, "records">;
+	readonly trust: Trust;
+	/** The other keys that are currently working. */
+	readonly activeKeys: () => Iterable<number>;
+	readonly keyHashOf: (key: number) => number;
+}
+
+/** untrusted: one side has no trusted key. Otherwise the kind says whether exactly two trusted keys are involved, or more. */
+type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
+
+/** If the responsible node has not decided a dispute within this time, every node tries. */
+const TIMEOUT_MS = 120_000;
+
+export class Disputes {
+	readonly #dependencies: Dependencies;
+	readonly #byExponent = new Map<number, { readonly kind: DisputeKind; readonly since: number }>();
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** The kind of dispute that a new result of the key causes; null if it contradicts nobody, or if one side is already known to be wrong. */
+	kindCausedBy(key: number, { agrees, contradicts, wrongKeys }: Effect): DisputeKind | null {
+		const { trust } = this.#dependencies;
+		const opponents = contradicts.filter((other) => !trust.isRejected(other));
+		// Other keys are rejected when they are wrong, but this node's own key never is.
+		if (opponents.length === 0 || trust.isRejected(key) || wrongKeys.includes(OWN)) return null;
+		if (!trust.isTrusted(key) || !opponents.some((other) => trust.isTrusted(other))) return "untrusted";
+		const trustedCount = [key, ...opponents, ...agrees].filter((other) => trust.isTrusted(other)).length;
+		return trustedCount > 2 ? "many-trusted" : "two-trusted";
+	}
+
+	/** Returns true if the dispute is new, or now has trusted keys on both sides for the first time. */
+	add(now: number, exponent: number, kind: DisputeKind): boolean {
+		const previousKind = this.#byExponent.get(exponent)?.kind;
+		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
+		if (isNew || kind === "many-trusted") this.#byExponent.set(exponent, { kind, since: now });
+		for (const evicted of exponentsToEvict(this.#byExponent)) this.end(evicted);
+		return isNew && this.#byExponent.has(exponent);
+	}
+
+	end(exponent: number): void {
+		this.#byExponent.delete(exponent);
+		this.#dependencies.checks.cancel(exponent, "dispute");
+	}
+
+	/** Ends the disputes in which all remaining keys agree, after some keys were rejected or forgotten. */
+	endObsolete(): void {
+		const { knowledge, trust } = this.#dependencies;
+		for (const exponent of this.#byExponent.keys()) {
+			const residues = knowledge.records(exponent).filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
+			const hasConflict = residues.some((a) => residues.some((b) => a.kind === b.kind && a.res64 !== b.res64));
+			if (!hasConflict) this.end(exponent);
+		}
+	}
+
+	/** Queues a check for each dispute that this node has to decide now. */
+	queueChecks(now: number): void {
+		const { checks } = this.#dependencies;
+		for (const [exponent, { kind, since }] of this.#byExponent) {
+			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among many keys by its own test.
+			const isDue = kind === "many-trusted" || now - since >= TIMEOUT_MS || this.#isResponsible(exponent);
+			if (!isDue || checks.isTooFarAhead(exponent)) continue;
+			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node a test.
+			if (kind === "two-trusted" || checks.passRateLimit(now, "dispute", exponent)) checks.add(exponent, "dispute");
+		}
+	}
+
+	/** Of the trusted, working keys without a result for the exponent, the one with the highest pseudo-random weight is responsible (rendezvous hashing). */
+	#isResponsible(exponent: number): boolean {
+		const { activeKeys, keyHashOf, knowledge, trust } = this.#dependencies;
+		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
+		const others = [...activeKeys()].filter((key) => !involved.has(key) && trust.isTrusted(key));
+		return !involved.has(OWN) && others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent));
+	}
+}
