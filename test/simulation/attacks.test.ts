@@ -1,9 +1,15 @@
 // Tests that no attack by untrusted keys succeeds. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, it } from "vitest";
-import { ATTACKS } from "./attacks.ts";
+import { type AttackName, ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
 
-describe.for(Object.entries(ATTACKS))("%s", ([, play]) => {
+/** These take half of the time, and are variants of attacks that `npm test` does run. */
+const LONG: readonly string[] = [
+	"two new keys contradict long tests that have proofs",
+	"a key leases every block without working, with tests of 1 s",
+] satisfies AttackName[];
+
+describe.for(Object.entries(ATTACKS))("%s", ([name, play]) => {
 	// With seven consecutive seeds the attacker is next to each node once.
-	it.for(seedsOf(1, 7))("and fails (seed %i)", (seed) => play(seed));
+	it.for(seedsOf(1, 7))("and fails (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) => play(seed));
 });

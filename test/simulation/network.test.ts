@@ -6,6 +6,7 @@ import { seedsOf } from "./seeds.ts";
 import { commandOf, failure, planOf } from "./storm.ts";
 import { failedStorms } from "./storms.ts";
 import { isKnown } from "../../src/search/exponents.ts";
+import { isLong } from "../long.ts";
 
 const seeds = seedsOf(10, 50);
 
@@ -22,7 +23,8 @@ describe("a network", () => {
 		"recovers from failures and attacks: it accepts a new node, bans no honest one, finishes its search and agrees on the result",
 		{ timeout: 600_000 },
 		() => {
-			for (const plan of [...failedStorms(), ...seedsOf(8, 200).map(planOf)]) {
+			const earlierFailures = isLong ? failedStorms() : failedStorms().slice(-3);
+			for (const plan of [...earlierFailures, ...seedsOf(3, 200).map(planOf)]) {
 				const error = failure(plan);
 				if (error !== null) throw new Error(commandOf(plan), { cause: error });
 			}

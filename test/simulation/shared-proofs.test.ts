@@ -5,12 +5,13 @@ import type { DaemonTwin } from "./daemon-twin.ts";
 import { LIES } from "./engine-work-twin.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
+import { isLong } from "../long.ts";
 import { primesBetween } from "../search/primes.ts";
 
 const seeds = seedsOf(1, 2);
 
 const NODES = 6;
-const RANGE = { from: 131_072, to: 134_000, secondsPerTest: 4, spread: 4 };
+const RANGE = { from: 131_072, to: isLong ? 134_000 : 132_300, secondsPerTest: 4, spread: 4 };
 const MOST_MS = 1_200_000;
 
 interface Seen {

@@ -4,6 +4,7 @@ import { isPrime, LARGEST_EXPONENT, refutes } from "../../../src/search/exponent
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { PackedRecords } from "../../../src/search/knowledge/table.ts";
 import { packed, type ResultRecord } from "../../../src/search/record.ts";
+import { isLong } from "../../long.ts";
 import { primesBetween } from "../primes.ts";
 import { Oracle, within } from "./oracle.ts";
 import { packedRecords } from "./records.ts";
@@ -149,7 +150,7 @@ describe("Knowledge", () => {
 				pair.compare();
 				pair.compareDisplays();
 			}),
-			{ numRuns: 150 },
+			{ numRuns: isLong ? 150 : 60 },
 		);
 	});
 
@@ -174,6 +175,7 @@ describe("Knowledge", () => {
 				const [seen, ...others] = [one, two, three].map((known) => viewOf(known, start));
 				for (const view of others) expect(view).toEqual(seen);
 			}),
+			{ numRuns: isLong ? 100 : 40 },
 		);
 	});
 
@@ -227,19 +229,20 @@ describe("Knowledge", () => {
 		expect(known.frontier).toBe(3);
 	});
 
-	it("stores the records of a million exponents within 64 MB", () => {
+	it("stores the records of many exponents in 64 MB per million", () => {
+		const thousands = isLong ? 1_000 : 200;
 		const known = new Knowledge({});
 		for (let by = 0; by < 100; by++) known.setTrusted(by, true);
 		// Four of five primes, because about so many pass the quick check.
-		const exponents = primesBetween(3, 19_500_000).filter((_, index) => index % 5 !== 0);
-		const chunk = packedRecords(Uint32Array.from(exponents.slice(0, 1_000_000)), 1_050_000);
+		const exponents = primesBetween(3, 19_500 * thousands).filter((_, index) => index % 5 !== 0);
+		const chunk = packedRecords(Uint32Array.from(exponents.slice(0, 1_000 * thousands)), 1_050 * thousands);
 		known.addPacked(
 			chunk,
 			Uint32Array.from({ length: 100 }, (_, by) => by),
 		);
-		expect(known.size.records).toBe(1_050_000);
-		known.openBlocks(40_000, () => false);
-		expect(known.size.bytes).toBeLessThan(64_000_000);
+		expect(known.size.records).toBe(1_050 * thousands);
+		known.openBlocks(40 * thousands, () => false);
+		expect(known.size.bytes).toBeLessThan(64_000 * thousands);
 	});
 });
 
