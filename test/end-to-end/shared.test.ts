@@ -103,7 +103,7 @@ test("two nodes complete a range together, end by themselves, and have the same 
 });
 
 test("a killed node keeps its identity and its published results, and continues", async () => {
-	const club = new Club(await freePorts(2), ["--from", "20000", "--to", "21000", "--exit-when-done"]);
+	const club = new Club(await freePorts(2), ["--from", "20000", "--to", "22000", "--exit-when-done"]);
 	const one = club.start(0);
 	const two = club.start(1);
 	const key = (await two.logged("listening"))["key"];
