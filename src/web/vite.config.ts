@@ -70,11 +70,8 @@ const python: Plugin = {
 		const read = (name: string): string => compress(readFileSync(createRequire(import.meta.url).resolve(`${MICROPYTHON}/${name}`)));
 		try {
 			const parts = { script: read("micropython.mjs"), wasm: read("micropython.wasm") };
-			this.emitFile({
-				type: "asset",
-				fileName: "micropython.js",
-				source: `/* ${NOTICE} */\nvar MICROPYTHON = ${JSON.stringify(parts)};\n`,
-			});
+			const source = `/* ${NOTICE} */\nvar MICROPYTHON = ${JSON.stringify(parts)};\n`;
+			this.emitFile({ type: "asset", fileName: "micropython.js", source });
 		} catch {
 			this.warn(`the page will have no Python: ${MICROPYTHON} is not installed`);
 		}

@@ -29,7 +29,7 @@ export function simulateNetwork(respond: Respond): Trace {
 	const peerChanges: PeerChange[] = [];
 	const largestPrimes: LargestPrime[] = [];
 	const isFlooded = (): boolean => messages.length >= MAX_MESSAGES;
-	// No claim has to be refuted by trial division, since perform() answers every check at once.
+	// Real nodes first try to refute a claimed prime by trial division. Here that is not needed, since perform() answers every check at once.
 	const refutes = (): boolean => false;
 
 	const nodes = Array.from({ length: NODE_COUNT }, (_, node) => {
@@ -61,10 +61,8 @@ export function simulateNetwork(respond: Respond): Trace {
 		};
 		const search = (above: number): void => {
 			const searchId = ++currentSearchId;
-			clock.in(
-				chance.between(...SEARCH_RANGE_MS),
-				() => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) }),
-			);
+			const finish = () => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) });
+			clock.in(chance.between(...SEARCH_RANGE_MS), finish);
 		};
 		const recordPeerChange = (peer: number, isAdded: boolean) => peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
 		/** There are no connections to open here, so a new peer can be reached at once. */

@@ -78,6 +78,11 @@ export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, 
 	const setCode = (text: string): void => updateDrafts({ [language]: text });
 
 	const { start, firstGapLine, mistakes } = FUNCTIONS[language];
+	const loadExample = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {
+		if (menu.value === "start") setCode(start);
+		else setCode(menu.value === "solved" ? solved(language) : mistaken(language, Number(menu.value)));
+		menu.value = "";
+	};
 	const hint = code === start ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstGapLine}.` : "";
 	const [title, caption] = result === null ? ["Twelve nodes, one function", "One moment ..."] : headlineOf(result, hint);
 	const verdicts = failure === null ? (result?.verdicts ?? []) : [];
@@ -112,16 +117,7 @@ export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, 
 							</button>
 						))}
 					</span>
-					<select
-						aria-label="Examples"
-						value=""
-						onChange={({ currentTarget }) => {
-							const { value } = currentTarget;
-							currentTarget.value = "";
-							if (value === "start") setCode(start);
-							else setCode(value === "solved" ? solved(language) : mistaken(language, Number(value)));
-						}}
-					>
+					<select aria-label="Examples" value="" onChange={loadExample}>
 						<option value="">Try a function that ...</option>
 						{mistakes.map(([name], index) => (
 							<option key={name} value={index}>
@@ -155,12 +151,11 @@ function NetworkPlayer({ trace, label }: { readonly trace: Trace | null; readonl
 	const [time, setTime] = useState(isPlaying ? 0 : STILL_TIME_MS);
 	// Makes the component render again when its width changes.
 	const { box } = useDrawingSize();
-	useAnimationFrames(isPlaying && trace !== null, (elapsedMs) =>
-		setTime((current) => (current + elapsedMs * PLAYBACK_SPEED) % DURATION_MS),
-	);
-	const seek = (target: number): void => {
+	const advance = (elapsedMs: number): void => setTime((current) => (current + elapsedMs * PLAYBACK_SPEED) % DURATION_MS);
+	useAnimationFrames(isPlaying && trace !== null, advance);
+	const seek = (event: { currentTarget: HTMLInputElement }): void => {
 		setPlaying(false);
-		setTime(target);
+		setTime(event.currentTarget.valueAsNumber);
 	};
 	useLayoutEffect(() => {
 		if (trace === null) return;
@@ -172,14 +167,7 @@ function NetworkPlayer({ trace, label }: { readonly trace: Trace | null; readonl
 			<canvas ref={network} class="nodes" role="img" aria-label={label} />
 			<div ref={box} class="timeline">
 				<canvas ref={timeline} aria-hidden="true" />
-				<input
-					type="range"
-					max={DURATION_MS}
-					step="50"
-					value={time}
-					aria-label="Time"
-					onInput={(event) => seek(event.currentTarget.valueAsNumber)}
-				/>
+				<input type="range" max={DURATION_MS} step="50" value={time} aria-label="Time" onInput={seek} />
 			</div>
 			<div class="wrap">
 				<button onClick={() => setPlaying(!isPlaying)}>{isPlaying ? "Pause" : "Play"}</button>

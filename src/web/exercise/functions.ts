@@ -147,16 +147,15 @@ function parseTemplate(template: string, mistakes: readonly Mistake[]) {
 	};
 }
 
+const JS_KEEP_TTL: Change = ["ttl: message.ttl - 1", "ttl: message.ttl"];
+const JS_SKIP_DUPLICATE_CHECK: Change = ["if (state.hasSeen(message))", "// if (state.hasSeen(message))"];
+
 export const FUNCTIONS = {
 	js: parseTemplate(JAVASCRIPT, [
 		["credits the forwarder", ["sender: message.msg_originator", "sender: message.msg_forwarder"]],
-		["does not lower the ttl", ["ttl: message.ttl - 1", "ttl: message.ttl"]],
-		["does not notice duplicates", ["if (state.hasSeen(message))", "// if (state.hasSeen(message))"]],
-		[
-			"makes both of these mistakes",
-			["ttl: message.ttl - 1", "ttl: message.ttl"],
-			["if (state.hasSeen(message))", "// if (state.hasSeen(message))"],
-		],
+		["does not lower the ttl", JS_KEEP_TTL],
+		["does not notice duplicates", JS_SKIP_DUPLICATE_CHECK],
+		["makes both of these mistakes", JS_KEEP_TTL, JS_SKIP_DUPLICATE_CHECK],
 		["throws an error", ["state.peers.filter", "state.neighbours.filter"]],
 		["never ends", ["if (message.ttl > 0)", "while (message.ttl > 0)"]],
 	]),

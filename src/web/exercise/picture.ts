@@ -47,6 +47,7 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, points:
 
 /** Each node shows the exponent of its largest prime, and has the colour of the node that it credits with that prime. */
 function drawNodes(canvas: Canvas, { largestPrimes }: Trace, time: number, points: readonly Point[], radius: number): void {
+	const nameFont = canvas.width < NARROW_WIDTH ? "12px" : "14px";
 	for (const [node, { x, y }] of points.entries()) {
 		const largest = largestPrimes.findLast((entry) => entry.node === node && entry.at <= time);
 		const colour = `node-${largest?.finder ?? node}`;
@@ -58,13 +59,7 @@ function drawNodes(canvas: Canvas, { largestPrimes }: Trace, time: number, point
 		const dx = Math.cos(angleOf(node));
 		const namePoint = { x: x + (radius + 8) * dx, y: y + (radius + 11) * Math.sin(angleOf(node)) };
 		const sideAlign = dx < 0 ? "right" : "left";
-		canvas.text(
-			defaultName(FIRST_ID + node),
-			namePoint,
-			"ink",
-			canvas.width < NARROW_WIDTH ? "12px" : "14px",
-			Math.abs(dx) < 0.2 ? "center" : sideAlign,
-		);
+		canvas.text(defaultName(FIRST_ID + node), namePoint, "ink", nameFont, Math.abs(dx) < 0.2 ? "center" : sideAlign);
 	}
 }
 

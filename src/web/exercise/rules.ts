@@ -65,8 +65,9 @@ type Outcomes = ReadonlyMap<CheckId, SimulatedOutcome>;
 
 export const NOT_CHECKED: Verdict = { standing: "waits", reason: "", messages: [] };
 const MAX_SHOWN_MESSAGES = 4;
-/** A field is shown if the reason mentions it. The first three are always shown for a PRIME. */
-const FIELDS = ["data", "ttl", "msg_originator", "msg_id", "msg_forwarder"];
+/** These are always shown for a PRIME. Apart from that, a field is shown only if the reason for the failure mentions it. */
+const PRIME_FIELDS = ["data", "ttl", "msg_originator"];
+const FIELDS = [...PRIME_FIELDS, "msg_id", "msg_forwarder"];
 
 export function verdictsOf(outcomes: Outcomes): Verdict[] {
 	const verdicts: Verdict[] = [];
@@ -84,12 +85,12 @@ export function verdictsOf(outcomes: Outcomes): Verdict[] {
 function explainFailure(reason: string, conversation: readonly Entry[], nodeId: number): Verdict {
 	const nameOf = (id: number): string => (id === nodeId ? "you" : ("ABCDEFGHIJKLMNOPQRSTUVWXYZ"[id - nodeId - 1] ?? String(id)));
 	const replaceIds = (text: string): string => text.replaceAll(/\b(?:peer )?(\d{5})\b/g, (_, id: string) => nameOf(Number(id)));
-	// PRIMEs for the exponent 2 are left out: they only introduce nodes to each other.
+	// An entry of the kind "says" is a message. PRIMEs for the exponent 2 are left out: they only introduce nodes to each other.
 	const entries = conversation.filter(({ what, text }) => what === "says" && !text.includes('"data":2}')).slice(0, MAX_SHOWN_MESSAGES);
 	const messages = entries.map(({ by, peer, text }): ShownMessage => {
 		const message = JSON.parse(text) as Readonly<Record<string, unknown>>;
 		const type = String(message["msg_type"]);
-		const names = FIELDS.filter((name, index) => reason.includes(name) || (type === "PRIME" && index < 3));
+		const names = FIELDS.filter((name) => reason.includes(name) || (type === "PRIME" && PRIME_FIELDS.includes(name)));
 		const [from, to] = by === "node" ? ["you", nameOf(peer)] : [nameOf(peer), "you"];
 		return { from, to, type, fields: names.map((name) => [name, replaceIds(String(message[name]))]) };
 	});

@@ -48,9 +48,10 @@ export class RumourNetwork {
 	readonly #settings: Settings;
 	readonly #dependencies: Dependencies;
 	readonly #simulation: Simulation;
+	/** Assembles the messages that the nodes send and receive into one report for each rumour (a Find), as a real server does. */
 	readonly #finds = new Finds();
 	readonly #startedAt = Date.now();
-	/** The rumour whose messages are recorded, as ORIGINATOR:MSG_ID. While it is null, the next PRIME that is sent becomes that rumour. */
+	/** The rumour that is being recorded, as ORIGINATOR:MSG_ID; "" for none. startRumour() sets it to null, which means: take the next PRIME that is sent. */
 	#rumourKey: string | null = "";
 	#reconnectTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -79,11 +80,9 @@ export class RumourNetwork {
 					...(received !== null && { received: true as const }),
 					...(received === "duplicate" && { duplicate: true as const }),
 				};
-				this.#finds.add(node, {
-					exponent: RUMOUR,
-					agreed: isFirstMessage ? timestamp : null,
-					messages: [{ ...message, timestamp, peer, ...flags }],
-				});
+				const messages = [{ ...message, timestamp, peer, ...flags }];
+				// `agreed` is when a node accepted the message. The originator's time marks the start of the rumour.
+				this.#finds.add(node, { exponent: RUMOUR, agreed: isFirstMessage ? timestamp : null, messages });
 			},
 		});
 	}

@@ -47,11 +47,11 @@ export type Report =
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly errors: readonly FunctionError[] };
 
 const HEARTBEAT_INTERVAL_MS = 100;
-/** Reading the clock costs more than most functions do. */
+/** Reading the clock takes longer than a typical call of the function. */
 const CALLS_PER_CLOCK_READ = 32;
 /** The judge's scenarios whose outcome depends on the function. */
 const TRIALS = [answering, evicting, learning, returning, meetingItself, gossiping, handingOver];
-/** For one command, a correct function is called at most half this often. */
+/** More calls than this for one command, per node and link, mean that the function floods the network. A correct one needs at most half as many. */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);

@@ -27,7 +27,7 @@ export type Broadcast = ReturnType<typeof broadcastOf>;
 export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
-	/** Why the node does not take part, such as "asleep"; "" if it does. */
+	/** Why the node does not take part: "starting", "asleep", "stopped", "gone" or "reset since" (the broadcast); "" if it does take part. */
 	readonly absence: string;
 	/** Whether it confirmed the prime; null if it does not report that. */
 	readonly hasConfirmed: boolean | null;
@@ -37,7 +37,7 @@ export interface ShownNode {
 
 /** The props of the pictures and captions of the gossip view. */
 export interface BroadcastProps {
-	/** null before the first one. */
+	/** null before the first broadcast. */
 	readonly broadcast: Broadcast | null;
 	readonly position: number;
 	readonly nodes: readonly ShownNode[];
@@ -50,7 +50,7 @@ const LOST_AFTER_SECONDS = 1.5;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;
 
-/** `now` is in Unix seconds. */
+/** `find.finder` started the broadcast at the time `find.found`, and each of `find.hops` is one copy. All times in it, and `now`, are Unix seconds. */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
 	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - find.found));

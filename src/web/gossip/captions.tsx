@@ -51,6 +51,7 @@ export function captionOf(props: CaptionProps): Caption {
 	return missed.length > 0 ? { headline, ...explainMiss(broadcast, context.links, missed) } : describeSuccess(broadcast, props);
 }
 
+/** A node that was reset after it confirmed the displayed prime is marked "reset since", but still runs. */
 function isRunning({ absence }: ShownNode): boolean {
 	return absence === "" || absence === "reset since";
 }
@@ -129,9 +130,8 @@ function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: 
 	const emphasis = `${network.namesOf(missed, 4)} missed it:`;
 	const them = missed.length === 1 ? "it" : "them";
 	const hasCutLink = (id: number): boolean => links.some(({ a, b, isCut }) => isCut && (a === id || b === id));
-	const wasLost = transmissions.some(
-		({ to, outcome }) => outcome === "lost" && missed.includes(to) && reachable.has(to) && !hasCutLink(to),
-	);
+	const lostTo = transmissions.filter(({ outcome }) => outcome === "lost").map(({ to }) => to);
+	const wasLost = lostTo.some((id) => missed.includes(id) && reachable.has(id) && !hasCutLink(id));
 	if (wasLost) return { emphasis, detail: `the messages to ${them} were lost.` };
 
 	const hasMissedNeighbour = (id: number): boolean =>

@@ -37,9 +37,8 @@ export function useReplay(broadcast: Broadcast | null) {
 	}
 
 	const isReady = broadcast !== null && (broadcast.isComplete || network.pausedUntil === Infinity);
-	useAnimationFrames(isPlaying && isReady && position < 1, (elapsedMs) =>
-		setPosition((current) => (prefersReducedMotion() ? 1 : Math.min(1, current + elapsedMs / REPLAY_MS))),
-	);
+	const advance = (ms: number) => setPosition((current) => (prefersReducedMotion() ? 1 : Math.min(1, current + ms / REPLAY_MS)));
+	useAnimationFrames(isPlaying && isReady && position < 1, advance);
 	/** The positions at which a node receives its first copy, and the end. */
 	const stops = (): number[] => [...(broadcast?.firstCopies.values() ?? [])].map((copy) => copy?.end ?? 0).concat(1);
 	return {

@@ -1,15 +1,18 @@
-// The left picture of the gossip view: the nodes in a ring, their links, and the copies of the message that are in transit at the current position of the
-// replay. Nodes and links can be clicked, or operated by keyboard. Their colours come from CSS classes (gossip.css).
+// The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the nodes in a ring, their links, and a dot for each copy of
+// the message that is in transit at `position`, the progress of the replay from 0 to 1. Nodes and links are buttons, and get their colours from CSS classes
+// (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in <Memo>, which redraws them only when its `stamp` changes.
 import { truncate } from "../common/format.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
+import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network, type ShownLink } from "../model/network.ts";
-import { type BroadcastProps, hasArrived, hasMissed, informedNodes, progressOf, type ShownNode } from "./broadcast.ts";
+import { type BroadcastProps, hasMissed, informedNodes, progressOf, type ShownNode, type Transmission } from "./broadcast.ts";
 
 /** With more nodes than this, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
 const MAX_NODES_WITH_NAMES = 64;
 const ARROW_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
+
+const crossAt = ({ x, y }: Point): string => `M${x - 5} ${y - 5}l10 10m0 -10l-10 10`;
 
 /** What a click on a node does. */
 export interface NodeAction {
@@ -30,14 +33,7 @@ export function Ring(props: RingProps) {
 	const layout = layOut(nodes, width);
 	const { points, nodeRadius, height } = layout;
 	const transmissions = (broadcast?.transmissions ?? []).filter(({ from, to }) => points.has(from) && points.has(to));
-	/** For each link that has carried a copy so far, its CSS class. */
-	const linkClasses = new Map<string, string>();
-	for (const transmission of transmissions) {
-		const { link, end, outcome } = transmission;
-		if (end > position || !hasArrived(transmission)) continue;
-		if (outcome === "first copy") linkClasses.set(link, classes("delivered", transmission === fallback && "fallback"));
-		else if (!linkClasses.has(link)) linkClasses.set(link, "duplicate");
-	}
+	const linkClasses = classifyLinks(transmissions, props);
 	const openKeys = new Set(links.map(({ key }) => key));
 	/** Links that carried a copy and have been closed since. */
 	const closedLinks = [...linkClasses].filter(([key]) => !openKeys.has(key));
@@ -51,27 +47,22 @@ export function Ring(props: RingProps) {
 		if (start === undefined || end === undefined) return null;
 		const line = { x1: start.x, y1: start.y, x2: end.x, y2: end.y };
 		const label = `${isCut ? "Restore" : "Cut"} the link between ${network.namesOf([a, b])}`;
-		const asButton = onLinkClick && {
-			role: "button" as const,
-			tabindex: index === 0 ? 0 : -1,
-			"aria-label": label,
-			onClick: () => onLinkClick(link),
-		};
-		// An arbitrary offset of up to 5 s, so that the animated PINGs do not all start together.
+		const tabindex = index === 0 ? 0 : -1;
+		const buttonProps = onLinkClick && { role: "button" as const, tabindex, "aria-label": label, onClick: () => onLinkClick(link) };
+		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them from all starting together.
 		const animationDelay = `${-((a * 7 + b * 13) % 50) / 10}s`;
 		return (
-			<g key={key} class={classes("link", isCut ? "cut" : linkClasses.get(key))} data-link={key} {...asButton}>
-				{asButton && <title>{label}</title>}
+			<g key={key} class={classes("link", isCut ? "cut" : linkClasses.get(key))} data-link={key} {...buttonProps}>
+				{buttonProps && <title>{label}</title>}
 				<line class="hit-area" {...line} />
 				<line class="line" {...line} />
 				{!isCut && <line class="ping" {...line} pathLength="1" style={{ animationDelay }} />}
-				{isCut && <path d={`M${(start.x + end.x) / 2 - 5} ${(start.y + end.y) / 2 - 5}l10 10m0 -10l-10 10`} />}
+				{isCut && <path d={crossAt(interpolate(start, end, 0.5))} />}
 			</g>
 		);
 	};
 	const drawNode = (node: ShownNode, index: number) => {
-		const firstCopy = broadcast?.firstCopies.get(node.id);
-		const isOriginator = firstCopy === null;
+		const isOriginator = node.id === broadcast?.find.finder;
 		const isInformed = informed.has(node.id);
 		const isMissed = hasMissed(props, node);
 		const className = classes(
@@ -79,7 +70,7 @@ export function Ring(props: RingProps) {
 			isOriginator && "originator",
 			isInformed && "informed",
 			isInformed && !isOriginator && !broadcast!.isRumour && node.hasConfirmed === false && "unconfirmed",
-			isInformed && !isOriginator && firstCopy === fallback && "fallback",
+			isInformed && node.id === fallback?.to && "fallback",
 			isMissed && "missed",
 			node.absence !== "" && "absent",
 		);
@@ -112,6 +103,19 @@ export function Ring(props: RingProps) {
 	);
 }
 
+/**
+ * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy, otherwise "duplicate". The "fallback" is
+ * the first copy that replaced the one over a cut link; it is highlighted.
+ */
+function classifyLinks(transmissions: readonly Transmission[], { position, fallback }: BroadcastProps): ReadonlyMap<string, string> {
+	const linkClasses = new Map<string, string>();
+	for (const copy of transmissions.filter(({ end }) => end <= position)) {
+		if (copy.outcome === "first copy") linkClasses.set(copy.link, classes("delivered", copy === fallback && "fallback"));
+		else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) linkClasses.set(copy.link, "duplicate");
+	}
+	return linkClasses;
+}
+
 /** Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre is at (width / 2, 0). */
 function layOut(nodes: readonly ShownNode[], width: number) {
 	const count = Math.max(1, nodes.length);
@@ -120,7 +124,7 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	const hasSpokes = count > MAX_NODES_WITH_HORIZONTAL_NAMES && !isCrowded;
 	const maxNameLength = isNarrow ? 11 : 16;
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
-	// An estimate: the gap next to the node, plus a typical width for each letter.
+	// The numbers are SVG units, chosen by eye. A name needs a gap next to its node, plus a typical width for each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
 	const radius = Math.max(50, Math.min(width / 2 - nameWidth, PICTURE_HEIGHT / 2 - (hasSpokes ? nameWidth : 50)));
@@ -170,10 +174,12 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const isLeft = dx < -0.01;
 	const isCentred = !hasSpokes && Math.abs(dx) < 0.2;
 	const sideAnchor = isLeft ? "end" : "start";
+	const spokeDegrees = (angle * 180) / Math.PI + (isLeft ? 180 : 0);
+	const isOnlyNode = layout.points.size === 1;
 	const namePosition = hasSpokes
-		? { transform: `translate(${x + gap * dx} ${y + gap * dy}) rotate(${(angle * 180) / Math.PI + (isLeft ? 180 : 0)})`, x: 0, y: 4 }
-		: { x: x + gap * dx, y: y + 5 + (gap + 4) * (dx === 0 && dy === 0 ? 1.4 : dy) };
-	// At the sides, "asleep" and the like go on a second line, so that the ring need not shrink.
+		? { transform: `translate(${x + gap * dx} ${y + gap * dy}) rotate(${spokeDegrees})`, x: 0, y: 4 }
+		: { x: x + gap * dx, y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) };
+	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a second line, so that the ring need not shrink.
 	const absencePosition = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
 	const label = `${[name, node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
 	return (

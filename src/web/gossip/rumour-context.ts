@@ -21,12 +21,7 @@ export type RumourContext = Cause & {
 export const CLICK: Cause = { kind: "click", link: null };
 
 /** Returns the context of the displayed broadcast. `causes` covers the rumours that this page started, by findKey(); all others count as clicks. */
-export function useRumourContext(
-	broadcast: Broadcast | null,
-	causes: ReadonlyMap<string, Cause>,
-	links: readonly ShownLink[],
-	isConnected: boolean,
-): RumourContext {
+export function useRumourContext(broadcast: Broadcast | null, causes: Map<string, Cause>, links: ShownLink[], isConnected: boolean) {
 	const key = broadcast === null ? "" : findKey(broadcast.find);
 	const wasConnected = useRef(false);
 	const snapshot = useRef({ key, links });

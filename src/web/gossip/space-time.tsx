@@ -1,5 +1,5 @@
 // The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right. Each node is a row, which is coloured
-// from the moment when the node has the message, and each copy of the message is a line from the sender's row to the receiver's.
+// from the moment when the node has the message, and each copy is a line from the sender's row to the receiver's. It is drawn up to `position` (0 to 1).
 import { formatElapsed, truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
 import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
@@ -7,9 +7,9 @@ import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
 const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
 const MAX_ROW_HEIGHT = 38;
-/** Lower rows get a smaller font. */
+/** Rows with less height than this get a smaller font. */
 const MIN_NORMAL_ROW_HEIGHT = 20;
-/** Lower rows get no labels. */
+/** Rows with less height than this get no labels. */
 const MIN_LABELLED_ROW_HEIGHT = 11;
 /** The CSS class of a copy's line, by the copy's outcome. */
 const LINE_CLASSES = { "first copy": "delivered", duplicate: "duplicate", lost: "lost", "in transit": "duplicate" } as const;

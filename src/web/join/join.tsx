@@ -45,6 +45,7 @@ interface WelcomeProps {
 
 function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 	const [name, setName] = useState(nameFromUrl);
+	const onInput = (event: { currentTarget: HTMLInputElement }): void => setName(event.currentTarget.value);
 	const submit = (event: Event): void => {
 		event.preventDefault();
 		const trimmedName = name.trim();
@@ -59,14 +60,7 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 			<form onSubmit={submit}>
 				<label>
 					Your name, as others will see it
-					<input
-						name="name"
-						required
-						maxLength={MAX_NAME_LENGTH}
-						autocomplete="given-name"
-						value={name}
-						onInput={({ currentTarget }) => setName(currentTarget.value)}
-					/>
+					<input name="name" required maxLength={MAX_NAME_LENGTH} autocomplete="given-name" value={name} onInput={onInput} />
 				</label>
 				<button class="main" disabled={IS_TOO_OLD || isJoining}>
 					{isJoining ? "Joining ..." : "Join"}

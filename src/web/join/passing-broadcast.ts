@@ -1,8 +1,8 @@
-// Tracks the latest broadcast that has passed through a visitor's node, so that the phone can show it. A broadcast is a PRIME message: either the
-// announcement of a new prime, or a test broadcast ("rumour"), which announces 2^2 - 1.
+// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts calls the tracker for each message.
+// A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent RUMOUR (2).
 //
-// Not every PRIME is a broadcast. Nodes also send PRIMEs with ttl 0 to pass their largest prime to a new neighbour, and to introduce other nodes. Those
-// look like the last hop of a broadcast, so the tracker has to guess from what the node already knows.
+// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those always have ttl 0, but so has the last hop of a real
+// broadcast, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
 import { RUMOUR } from "../../http/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
@@ -17,16 +17,17 @@ export interface PassingBroadcast {
 	readonly sentTo: readonly number[];
 }
 
-/** A PRIME with ttl 0 that arrives this soon after a neighbour's first message belongs to the initial exchange. */
-const INITIAL_SYNC_MS = 2_000;
+/** How long a neighbour counts as new after its first message. */
+const NEW_NEIGHBOUR_MS = 2_000;
 
 export class BroadcastTracker {
-	/** Replaced by a new object at each change. */
+	/** Replaced by a new object at each change, so that the caller can detect changes by comparing references. */
 	latest: PassingBroadcast | null = null;
 	/** When each neighbour's first message arrived. */
 	readonly #connectedAt = new Map<number, number>();
 	readonly #seenOriginators = new Set<number>();
 
+	/** Records that the latest broadcast was forwarded to this peer, or that this node has started a new one. */
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
 		if (message.msg_type !== "PRIME") return;
 		const broadcast = toBroadcast(message, null);
@@ -38,12 +39,15 @@ export class BroadcastTracker {
 		const { msg_forwarder: peer, msg_originator, ttl } = message;
 		if (!this.#connectedAt.has(peer)) this.#connectedAt.set(peer, nowMs);
 		if (message.msg_type !== "PRIME") return;
-		// A node is introduced by repeating a prime that it found earlier or, if it has found none, by a first PRIME for 2^2 - 1 in its name.
-		const isIntroduction = message.data === RUMOUR ? !this.#seenOriginators.has(msg_originator) : acceptedExponents.includes(message.data);
-		const isInitialSync = nowMs - this.#connectedAt.get(peer)! < INITIAL_SYNC_MS;
+		// 1. A new neighbour sends the largest prime that it knows.
+		const isFromNewNeighbour = nowMs - this.#connectedAt.get(peer)! < NEW_NEIGHBOUR_MS;
+		// 2. A neighbour introduces another node by repeating a prime that the other node found earlier.
+		const isOldPrime = message.data !== RUMOUR && acceptedExponents.includes(message.data);
+		// 3. To introduce a node that has found no prime, a neighbour sends the dummy exponent in that node's name.
+		const isNewOriginator = message.data === RUMOUR && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
-		if (isDuplicate || (ttl === 0 && (isIntroduction || isInitialSync))) return;
-		this.latest = toBroadcast(message, peer);
+		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);
+		if (!isDuplicate && !isHousekeeping) this.latest = toBroadcast(message, peer);
 	}
 }
 

@@ -13,7 +13,10 @@ import type { Want } from "../../search/payloads.ts";
 import { findersIn, packed } from "../../search/record.ts";
 import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
 
-/** The node's state apart from the journals. It is small, so it is stored as the single value "notes". */
+/**
+ * The node's state apart from the journals, stored as the single value "notes". It also has the trusted keys (`known`), the rejected keys (`wrong`), the
+ * node's reservation of exponents (`lease`), and its results that are in no batch yet (`unwritten`). A fork is two conflicting batches signed by one key.
+ */
 interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery" | "forks"> {
 	readonly forks: readonly { readonly key: string; readonly pages: Fork["batches"] }[];
 	readonly primes: readonly AcceptedPrime[];
@@ -65,7 +68,7 @@ export class BrowserStorage {
 		return { node: { primes, peers: [] }, search: { ...search, forks, journals, needsRecovery: false } };
 	}
 
-	/** Returns the results in all journals, as six numbers each. A journal is identified by its index in the list that restoreState() returns. */
+	/** Returns the results in all journals as rows of six numbers, and who found each prime. Both name a key by its journal's index in restoreState(). */
 	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
@@ -88,7 +91,7 @@ export class BrowserStorage {
 		const notes = this.#notes;
 		this.#notes = {
 			...notes,
-			// The lists of trusted keys (`known`) and rejected keys (`wrong`), if they have changed.
+			// Replaces `known` and `wrong`, if they have changed.
 			...change.standing,
 			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
 			lease: change.lease ?? notes.lease,

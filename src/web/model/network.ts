@@ -76,7 +76,7 @@ export class Network {
 		this.onChange();
 	}
 
-	/** Applies an event of the stream GET /nodes/events. Ignores unknown events and invalid data. */
+	/** Applies an event of the stream GET /nodes/events, unless it is unknown or invalid. "pace" has speed samples; "reach" says whether a node responds. */
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];
@@ -147,8 +147,8 @@ export class Network {
 			dialler ??= links.get(key)?.dialler ?? null;
 			links.set(key, { key, a: Math.min(a, b), b: Math.max(a, b), dialler, isCut: this.isCut(a, b) });
 		};
-		for (const { id, linked, ways, awake } of this.states)
-			if (awake) for (const peer of linked) add(id, peer, ways.get(peer)?.isDialled === true ? id : null);
+		for (const { id, linked, ways: linkInfo, awake } of this.states)
+			if (awake) for (const peer of linked) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
 		for (const [a = 0, b = 0] of this.cluster?.cut ?? []) add(a, b, null);
 		return [...links.values()];
 	}
@@ -179,7 +179,7 @@ export class Network {
 
 	#updateForeignNodes(): void {
 		const { watchedIds, states } = this;
-		// A node's "acquaintances" are its present and former peers.
+		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open links, by peer.
 		const peers = new Set(states.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
 		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
 		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
@@ -206,13 +206,10 @@ export function linkKey(a: number, b: number): string {
 }
 
 export type ForeignNode = ReturnType<typeof describeForeignNode>;
+type CarriedOver = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
 
 /** Combines what the watched nodes report about a foreign node. Its log and the time at which it joined carry over from the previous description. */
-function describeForeignNode(
-	id: number,
-	states: readonly ShownState[],
-	previous?: { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number },
-) {
+function describeForeignNode(id: number, states: readonly ShownState[], previous?: CarriedOver) {
 	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
 		acquaintances.filter(({ peer }) => peer === id).map((report) => ({ ...report, reporter })),
 	);

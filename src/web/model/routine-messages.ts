@@ -24,7 +24,7 @@ export function isRoutine(message: Message): boolean {
 	return ROUTINE_TYPES.has(message.type) || isIntroduction(message);
 }
 
-/** Returns the rows of the shortened log, newest first. */
+/** Returns the rows of the shortened log, newest first. `notable` lists the messages that are not routine, and reaches further back than `messages`. */
 export function summarise({ messages, notable }: NodeRecord, maxRows: number): (Message | Summary)[] {
 	const rows: (Message | Summary)[] = [];
 	let routineRows = 0;

@@ -86,7 +86,7 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 				<select
 					aria-label={`Filter the messages of ${node.name}`}
 					value={filter}
-					onChange={({ currentTarget }) => setFilter(currentTarget.value)}
+					onChange={(event) => setFilter(event.currentTarget.value)}
 				>
 					<option value={ALL}>All messages, summarised</option>
 					{[...node.types].sort().map((type) => (
@@ -155,9 +155,8 @@ function replayPrime(row: Row | undefined): void {
 }
 
 function explainRow(row: Row | undefined): string {
-	return row?.kind === "message"
-		? `${row.type}: ${TYPE_DESCRIPTIONS[row.type] ?? "an unknown type"}`
-		: "The list is paused while you read it.";
+	if (row?.kind !== "message") return "The list is paused while you read it.";
+	return `${row.type}: ${TYPE_DESCRIPTIONS[row.type] ?? "an unknown type"}`;
 }
 
 function LogRow({ id, row, isActive }: { readonly id: string; readonly row: Row; readonly isActive: boolean }) {

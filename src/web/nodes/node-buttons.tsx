@@ -41,15 +41,12 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 /** Cuts or restores the link to any other node. A cut also prevents two nodes from connecting later. The value of each option is its command. */
 function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);
+	const onChoose = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {
+		void send(menu.value);
+		menu.value = "";
+	};
 	return (
-		<select
-			aria-label={`Cut or restore a link of ${name}`}
-			value=""
-			onChange={({ currentTarget }) => {
-				void send(currentTarget.value);
-				currentTarget.value = "";
-			}}
-		>
+		<select aria-label={`Cut or restore a link of ${name}`} value="" onChange={onChoose}>
 			<option value="">{"Cut a link \u2026"}</option>
 			{others.map((other) => {
 				const isCut = network.isCut(id, other.id!);

@@ -78,7 +78,7 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
 	);
 }
 
-/** Says what a node is doing while it runs no long test. */
+/** Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it searches above the exponent `above`. */
 export function idleReason({ awake, key, search }: ShownState): string {
 	if (!awake) return "sleeping";
 	// Only other implementations have no key, and they do not report their tests.

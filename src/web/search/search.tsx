@@ -79,9 +79,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 		redraw();
 	};
 	const finds = network.finds.filter(({ found }) => found > at);
-	const restarts = network.nodes.flatMap(({ name, state }) =>
-		state && state.started > at ? `${name} at ${formatDate(state.started)}` : [],
-	);
+	const restarted = network.nodes.filter(({ state }) => state !== null && state.started > at);
+	const restarts = restarted.map(({ name, state }) => `${name} at ${formatDate(state!.started)}`);
 	return (
 		<p class="since">
 			<b>{`Since you last looked (${formatDate(at)}):`}</b> {plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
@@ -95,7 +94,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 /** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, or is done. */
 function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
 	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
-	// The strip divides the range into columns. A test of p takes about p squarings, which are weighted, since the speed was measured at the frontier.
+	// The strip divides the range into columns, and counts the open exponents in each. A test of p takes about p squarings. The speed was measured at the
+	// frontier, so squarings for larger exponents, which are slower, count for more.
 	const squarings = strip.open.map((count, column) => {
 		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
 		return count * exponent * (exponent / frontier) ** SQUARING_TIME_POWER;
@@ -136,7 +136,7 @@ function describeLatestPrime() {
 	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${formatDuration(age)} ago.`];
 }
 
-/** The key figures of the whole search. */
+/** The key figures of the whole search. `settled` counts the exponents that have a result, by its kind. */
 function Progress({ frontier, strip, settled }: ShownSearch) {
 	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
 	/** The highest column of the strip that has any result; -1 if none has. */
@@ -165,9 +165,8 @@ function Progress({ frontier, strip, settled }: ShownSearch) {
 function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));
-	const idle = searchers
-		.filter((node) => network.conditionOf(node) !== "awake")
-		.map((node) => `${node.name} (${network.conditionOf(node)})`);
+	const idleNodes = searchers.filter((node) => network.conditionOf(node) !== "awake");
+	const idle = idleNodes.map((node) => `${node.name} (${network.conditionOf(node)})`);
 	return (
 		<>
 			<p class="idle">

@@ -75,6 +75,7 @@ export function PrimesChart() {
 export function SpeedChart() {
 	const { speeds, nodes } = network;
 	const totals = speeds.map(({ squarings }) => sum(squarings));
+	const speedsOf = (nodeIndex: number) => speeds.map(({ squarings }) => squarings[nodeIndex]);
 	const max = Math.max(1, ...totals);
 	const step = roundStep(max / 3);
 	const stepCount = Math.ceil(max / step);
@@ -96,12 +97,7 @@ export function SpeedChart() {
 				))}
 				{nodes.length > 1 && <path class="line total" d={pathOf(totals)} />}
 				{nodes.map(({ index }) => (
-					<path
-						key={index}
-						class="line"
-						d={pathOf(speeds.map(({ squarings }) => squarings[index]))}
-						style={{ stroke: nodeColour(index) }}
-					/>
+					<path key={index} class="line" d={pathOf(speedsOf(index))} style={{ stroke: nodeColour(index) }} />
 				))}
 			</>
 		);

@@ -1,0 +1,100 @@
+// The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast spread: a prime, or a test broadcast (a "rumour").
+// They move within the replay, choose the broadcast, and control the cluster of nodes.
+import { findKey } from "../../http/finds.ts";
+import { formatDate } from "../common/format.ts";
+import { Mersenne } from "../common/ui.tsx";
+import type { SendCommand } from "../model/commands.ts";
+import { network } from "../model/network.ts";
+import type { Broadcast, ShownNode } from "./broadcast.ts";
+import type { Replay } from "./replay.ts";
+
+const SLIDER_STEPS = 1_000;
+
+export function ReplayControls({ replay, isDisabled }: { readonly replay: Replay; readonly isDisabled: boolean }) {
+	const step = Math.round(SLIDER_STEPS * replay.position);
+	const onSlide = (event: { currentTarget: HTMLInputElement }) => replay.moveTo(event.currentTarget.valueAsNumber / SLIDER_STEPS);
+	const button = (text: string, onClick: () => void, label?: string) => (
+		<button disabled={isDisabled} onClick={onClick} aria-label={label}>
+			{text}
+		</button>
+	);
+	return (
+		<>
+			{button("Replay", replay.restart)}
+			<input type="range" class="time" aria-label="Time" max={SLIDER_STEPS} disabled={isDisabled} value={step} onInput={onSlide} />
+			{button("\u2190", replay.stepBack, "Back to the previous node that received it")}
+			{button("\u2192", replay.stepForward, "On to the next node that receives it")}
+		</>
+	);
+}
+
+interface PrimeControlsProps {
+	readonly broadcast: Broadcast | null;
+	readonly running: readonly ShownNode[];
+	/** Called with the key of the prime to replay, or with null to return to the latest rumour. */
+	readonly onSelect: (key: string | null) => void;
+}
+
+/** While a rumour is shown, a button that switches to a recent prime. While a prime is shown, buttons to browse the others. */
+export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsProps) {
+	const { finds: primes } = network;
+	if (broadcast === null || broadcast.isRumour) {
+		// Prefers a prime that all running nodes have confirmed. `agreed` has the id of each node that did as a key.
+		const prime = primes.findLast(({ agreed }) => running.every(({ id }) => id in agreed)) ?? primes.at(-1);
+		if (prime === undefined) return null;
+		return (
+			<button onClick={() => onSelect(findKey(prime))}>
+				How <Mersenne exponent={prime.exponent} /> spread
+			</button>
+		);
+	}
+	const index = primes.indexOf(broadcast.find);
+	const older = primes[index - 1];
+	const newer = primes[index + 1];
+	return (
+		<>
+			<span>{`found ${formatDate(broadcast.find.found)}`}</span>
+			<button disabled={older === undefined} onClick={() => onSelect(findKey(older!))}>
+				Older
+			</button>
+			{newer !== undefined && <button onClick={() => onSelect(findKey(newer))}>Newer</button>}
+			<button onClick={() => onSelect(null)}>Back to rumours</button>
+		</>
+	);
+}
+
+interface ClusterControlsProps {
+	/** Whether a click on a node stops it, instead of starting a rumour there. */
+	readonly isStopMode: boolean;
+	readonly setStopMode: (isStopMode: boolean) => void;
+	readonly send: SendCommand;
+}
+
+export function ClusterControls({ isStopMode, setStopMode, send }: ClusterControlsProps) {
+	const { cluster } = network;
+	const modeButton = (mode: boolean, text: string) => (
+		<button aria-pressed={mode === isStopMode} onClick={() => setStopMode(mode)}>
+			{text}
+		</button>
+	);
+	return (
+		<>
+			<div class="wrap" role="group" aria-label="Clicking a node">
+				<span>Clicking a node</span>
+				{modeButton(false, "starts a rumour")}
+				{modeButton(true, cluster === null ? "puts it to sleep" : "stops it")}
+			</div>
+			{cluster !== null && (
+				<>
+					<div class="wrap" role="group" aria-label="Message delivery">
+						<button aria-pressed={cluster.is_paused} onClick={() => void send(`cluster/${cluster.is_paused ? "resume" : "pause"}`)}>
+							{cluster.is_paused ? "Resume" : "Hold all messages"}
+						</button>
+						{cluster.is_paused && <button onClick={() => void send("cluster/step")}>Deliver held messages</button>}
+					</div>
+					<button onClick={() => void send("cluster/add")}>Add a node</button>
+				</>
+			)}
+		</>
+	);
+}
