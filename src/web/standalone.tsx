@@ -7,7 +7,7 @@ import { formatInt, plural } from "./common/format.ts";
 import { throttle } from "./common/ui.tsx";
 import { currentDrafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
-import { FUNCTIONS } from "./exercise/functions.ts";
+import { isUnedited } from "./exercise/functions.ts";
 import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
 import { FIRST_ID } from "./exercise/trace.ts";
 import { Gossip } from "./gossip/gossip.tsx";
@@ -70,7 +70,7 @@ function fragmentOf(settings: ClusterSettings): string {
 
 function hasEditedFunction(): boolean {
 	const drafts = currentDrafts();
-	return drafts[drafts.language] !== FUNCTIONS[drafts.language].start;
+	return !isUnedited(drafts[drafts.language], drafts.language);
 }
 
 function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) {

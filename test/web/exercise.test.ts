@@ -63,6 +63,17 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		expect(await page.getByText("A \u2192 you").filter({ visible: true }).count()).toBe(1);
 	});
 
+	test("a stored draft that differs from the start only in its comments still gets the hint", async () => {
+		const returning = await open();
+		const code = await returning.getByRole("textbox", { name: "respond" }).inputValue();
+		const draft = JSON.stringify({ language: "js", js: code.replace("that it receives", "that it gets") });
+		await returning.evaluate(`localStorage.setItem("gimps-node respond", ${JSON.stringify(draft)})`);
+		await returning.reload();
+		expect(await returning.getByRole("textbox", { name: "respond" }).inputValue()).toContain("that it gets");
+		await returning.getByText("// in line 6").waitFor();
+		await returning.context().close();
+	});
+
 	test("the hint in the headline fulfils the first rule", async () => {
 		const code = await editor().inputValue();
 		expect(await write(code.replace("// actions", "actions"))).toBe(1);

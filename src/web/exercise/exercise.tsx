@@ -6,7 +6,7 @@ import { useClipboard } from "../common/clipboard.ts";
 import { classes, prefersReducedMotion, useAnimationFrames, useDrawingSize, useRedraw } from "../common/ui.tsx";
 import { currentDrafts, type Drafts, saveDrafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
-import { applyStep, FUNCTIONS, type Language, mistaken, solved } from "./functions.ts";
+import { applyStep, FUNCTIONS, isUnedited, type Language, mistaken, solved } from "./functions.ts";
 import { describeError, describeFailure, headlineOf } from "./headline.ts";
 import { drawNetwork, drawTimeline } from "./picture.ts";
 import { NOT_CHECKED, RULES, type Verdict } from "./rules.ts";
@@ -83,7 +83,7 @@ export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, 
 		else setCode(menu.value === "solved" ? solved(language) : mistaken(language, Number(menu.value)));
 		menu.value = "";
 	};
-	const hint = code === start ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstGapLine}.` : "";
+	const hint = isUnedited(code, language) ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstGapLine}.` : "";
 	const [title, caption] = result === null ? ["Twelve nodes, one function", "One moment ..."] : headlineOf(result, hint);
 	const verdicts = failure === null ? (result?.verdicts ?? []) : [];
 	const error = failure === null ? result?.errors[0] : undefined;

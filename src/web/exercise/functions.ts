@@ -178,6 +178,12 @@ export function applyStep(code: string, language: Language, rule: number): strin
 	return changes.length > 0 && changes.every(([from]) => code.includes(from)) ? applyChanges(code, changes) : null;
 }
 
+/** Whether the code is still the starting version. The text of comments is ignored, since a stored draft may have the wording of an earlier release. */
+export function isUnedited(code: string, language: Language): boolean {
+	const comments = language === "js" ? /\/\/.*/g : /#.*/g;
+	return code.replaceAll(comments, "") === FUNCTIONS[language].start.replaceAll(comments, "");
+}
+
 /** The correct function: the last version of each passage. */
 export function solved(language: Language): string {
 	return FUNCTIONS[language].passages.map((versions) => versions.at(-1)!.text).join("");
