@@ -105,7 +105,7 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 	const emphasis = `It ${reachedAll} in ${formatElapsed(lastMs / 1_000)}.`;
 	if (network.cluster === null) return { headline: `It ${reachedAll}`, emphasis, detail: cost };
 	const cuts = network.cluster.cut.length;
-	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut so far: try another.`;
+	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut: try another.`;
 	return { headline: "Can you stop it?", emphasis, detail: [cost, challenge] };
 }
 

@@ -124,7 +124,7 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	const hasSpokes = count > MAX_NODES_WITH_HORIZONTAL_NAMES && !isCrowded;
 	const maxNameLength = isNarrow ? 11 : 16;
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
-	// The numbers are SVG units, chosen by eye. A name needs a gap next to its node, plus a typical width for each letter.
+	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
 	const radius = Math.max(50, Math.min(width / 2 - nameWidth, PICTURE_HEIGHT / 2 - (hasSpokes ? nameWidth : 50)));

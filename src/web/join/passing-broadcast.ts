@@ -1,7 +1,7 @@
 // Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts calls the tracker for each message.
 // A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent RUMOUR (2).
 //
-// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those always have ttl 0, but so has the last hop of a real
+// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but so does the last hop of a real
 // broadcast, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
 import { RUMOUR } from "../../http/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
