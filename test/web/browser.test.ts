@@ -1,5 +1,5 @@
 // The page of a real cluster in a real browser: what it shows is compared with the daemons' own states and logs.
-// With SCREENSHOT=FILE.png in the environment it saves a picture of the running cluster.
+// With SCREENSHOT=FILE.png in the environment it saves the picture that the README shows.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -191,10 +191,15 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		expect(wrongs).toEqual([]);
 	});
 
-	test("provides the screenshot for the README", async () => {
-		const pictured = await openPage(browser, `${url}/#gossip`, { viewport: { width: 1_280, height: 760 } });
-		await pictured.page.locator(`[data-node="${ports[0]}"] .body`).click();
-		await pictured.page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+	test("a click on a node starts a rumour that reaches all others", async () => {
+		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
+		await gossip.locator(`[data-node="${ports[0]}"] .body`).click();
+		await gossip.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+	});
+
+	test("provides the screenshot for the README: twelve simulated nodes, with one link cut", async () => {
+		const pictured = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, { viewport: { width: 1_280, height: 680 } });
+		await pictured.page.locator(".caption", { hasText: /all 12 nodes.*1 link cut/ }).waitFor();
 		const wanted = process.env["SCREENSHOT"];
 		const picture = await pictured.page.screenshot(wanted === undefined ? {} : { path: wanted });
 		expect(picture.byteLength).toBeGreaterThan(20_000);
