@@ -4,10 +4,10 @@ import { availableParallelism, cpus } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import type { BenchRow, KernelReport } from "../engine/engine.ts";
-import { LARGEST_TRANSFORM_EXPONENT, SMALLEST_TRANSFORM_EXPONENT } from "../engine/limits.ts";
+import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../engine/measure.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { CommandError } from "./endings.ts";
+import { CommandError } from "./shutdown.ts";
 import { duration, plural } from "./terminal/format.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {
@@ -50,9 +50,8 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 
 function parseExponents(text: string): number[] {
 	const exponents = text.split(",").map(Number);
-	const isValid = (p: number): boolean => Number.isInteger(p) && p >= SMALLEST_TRANSFORM_EXPONENT && p <= LARGEST_TRANSFORM_EXPONENT;
-	if (!exponents.every(isValid))
-		throw new Error(`must be whole numbers from ${SMALLEST_TRANSFORM_EXPONENT} to ${LARGEST_TRANSFORM_EXPONENT}`);
+	const isValid = (p: number): boolean => Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
+	if (!exponents.every(isValid)) throw new Error(`must be whole numbers from ${MIN_TRANSFORM_EXPONENT} to ${MAX_TRANSFORM_EXPONENT}`);
 	return exponents;
 }
 

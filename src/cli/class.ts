@@ -1,7 +1,7 @@
 // The command class: a lesson on a LAN. The teacher's machine runs a network and its page; every student's machine adds a node of its own.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
-import { CLUSTER_NODES_MAX, CLUSTER_OPTIONS } from "../config/options.ts";
+import { MAX_CLUSTER_NODES, CLUSTER_OPTIONS } from "../config/options.ts";
 import { type Config, optionGroup, readConfig } from "../config/reading.ts";
 import * as parse from "../config/values.ts";
 import type { Cluster } from "../lab/cluster/cluster.ts";
@@ -10,7 +10,7 @@ import type { Programs } from "../lab/programs/programs.ts";
 import { builtInNodeCommand, runCluster } from "./cluster.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
-import { CommandError } from "./endings.ts";
+import { CommandError } from "./shutdown.ts";
 
 /** The network starts with this many nodes of gimps-node itself, so that every student's node has a neighbour that works. */
 const BUILT_IN_NODES = 3;
@@ -66,10 +66,10 @@ async function teach(config: Config<typeof CLASS_OPTIONS>): Promise<void> {
 			nodes: () => cluster.addresses.flatMap((node) => node.port ?? []),
 			addNode: () => cluster.addStopped(),
 			startNode: (id) => void cluster.start(id),
-			changed: () => cluster.notify(),
+			onChange: () => cluster.notify(),
 		});
 		// The students of an earlier run keep their node ids, which are ports counted from basePort.
-		const earlierIds = (await classroom.restore()).filter((id) => id < basePort + CLUSTER_NODES_MAX);
+		const earlierIds = (await classroom.restore()).filter((id) => id < basePort + MAX_CLUSTER_NODES);
 		for (let id = basePort + BUILT_IN_NODES; id <= Math.max(...earlierIds); id++) cluster.addStopped();
 		cluster.lesson = () => ({ invitation, students: classroom.students });
 		await classroom.open(port).catch(() => {

@@ -1,21 +1,21 @@
 // The command cluster: runs several nodes as child processes, with a dashboard in the browser and a live view on the terminal. The nodes run either
 // gimps-node itself or a program of the user's. This file only connects the parts; lab/cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
-import { checkCluster, CLUSTER_NODES_MAX, CLUSTER_OPTIONS, type ClusterConfig, clusterPort, SHARED_OPTIONS } from "../config/options.ts";
+import { checkCluster, MAX_CLUSTER_NODES, CLUSTER_OPTIONS, type ClusterConfig, clusterPort, SHARED_OPTIONS } from "../config/options.ts";
 import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
-import { type RunningHttp, startClusterHttp } from "../http/serve.ts";
+import { type Dashboard, startClusterHttp } from "../http/serve.ts";
 import type { Host } from "../http/visitors.ts";
 import { Cluster, type ClusterOutput } from "../lab/cluster/cluster.ts";
 import type { Member } from "../lab/cluster/conditions.ts";
 import { type NodeEvents, type NodeProcess, startOwnNode } from "../lab/cluster/node-process.ts";
 import type { Classroom } from "../lab/programs/classroom.ts";
-import { nodeOfProgram, Programs } from "../lab/programs/programs.ts";
-import { dealPorts } from "../platform/free-ports.ts";
+import { asNodeProcess, Programs } from "../lab/programs/programs.ts";
+import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
-import { ignoreOutputErrors, onEndSignal } from "./endings.ts";
+import { ignoreOutputErrors, onStopSignal } from "./shutdown.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
@@ -71,13 +71,18 @@ export async function runCluster(
 	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
 		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
 		const { port: id, peers, isOurs } = member;
-		programs.introduce(id);
+		programs.makeReachable(id);
 		const studentProgram = classroom?.start(id, peers, events);
 		const program = studentProgram ?? programs.start(isOurs ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
-		return nodeOfProgram(member, program, programs.relay);
+		return asNodeProcess(member, program, programs.relay);
 	};
 	const httpPorts = await freeHttpPorts(config);
-	const cluster = new Cluster(config, { httpPorts, start: startNode, added: (node) => http.nodes.add(node), allDone: requestStop });
+	const cluster = new Cluster(config, {
+		firstHttpPort: httpPorts,
+		start: startNode,
+		onNodeAdded: (node) => http.nodes.add(node),
+		onAllDone: requestStop,
+	});
 	const classroom = programs === null ? undefined : await openClass?.(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
@@ -85,11 +90,11 @@ export async function runCluster(
 	const visitors = await openVisitors(config, cluster, http.nodes, classroom);
 	if (visitors !== undefined) http.visitors = visitors.list;
 	const output = await openOutput(config, { cluster, http, onQuit: requestStop });
-	warn = (text) => output.say(text, "warn");
+	warn = (text) => output.report(text, "warn");
 
 	// 3. Prepare the shutdown, and start the nodes.
 	const close = async (lastSentence?: string): Promise<void> => {
-		output.ending();
+		output.onStopping();
 		const results = await classroom?.close().then(
 			() => `results in ${classroom.resultsFile}`,
 			(error: Error) => `the results could not be written: ${error.message}`,
@@ -100,14 +105,14 @@ export async function runCluster(
 	};
 	void stopRequested.then(() => close(`logs in ${join(config["data-dir"], "node-*.log")}`)).then(() => process.exit(0));
 	process.on("exit", () => cluster.killAll());
-	onEndSignal(requestStop);
+	onStopSignal(requestStop);
 	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
 	ignoreOutputErrors();
 	await cluster.run(output).catch(async (error: unknown) => {
 		await close();
 		throw error;
 	});
-	classroom?.begin(() => http.history.all.finds);
+	classroom?.admitStudents(() => http.history.all.finds);
 }
 
 /** Returns the command that runs gimps-node among other programs. The cluster rewrites ids in their messages, so --search alone turns off signing. */
@@ -138,14 +143,14 @@ async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cl
 	process.stderr.write(`dashboard: ${dashboard}\n`);
 	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors)}\n`);
 	return {
-		logged: (line) => void process.stdout.write(`${format(line)}\n`),
-		say: (line) => void process.stderr.write(`${line}\n`),
-		ending: () => {},
+		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
+		report: (line) => void process.stderr.write(`${line}\n`),
+		onStopping: () => {},
 		close: () => {},
 	};
 }
 
-function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<RunningHttp> {
+function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashboard> {
 	const findsFile = join(config["data-dir"], "finds.jsonl");
 	const options = { host: "127.0.0.1", port: config.http, nodes: cluster.addresses, cluster, findsFile, visitors: config.visitors };
 	return startClusterHttp(options).catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`));
@@ -158,7 +163,8 @@ async function openVisitors(config: ClusterConfig, cluster: Cluster, nodes: Watc
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
-	const attend = classroom && acceptWebSockets({ lineLimitBytes: MAX_STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.enter(stream) });
+	const attend =
+		classroom && acceptWebSockets({ lineLimitBytes: MAX_STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
 	const runningNodes = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
@@ -173,10 +179,10 @@ async function openVisitors(config: ClusterConfig, cluster: Cluster, nodes: Watc
 
 /** Reserves consecutive free ports for the HTTP servers of the nodes, and returns the first. Other clusters do not get them while this process runs. */
 async function freeHttpPorts(config: ClusterConfig): Promise<number> {
-	const ports = dealPorts(CLUSTER_NODES_MAX + 1, HTTP_PORTS);
+	const ports = createPortAllocator(MAX_CLUSTER_NODES + 1, HTTP_PORTS);
 	for (;;) {
 		const first = await ports.row();
 		// The nodes' TCP ports are still free at this point, so a range that overlaps them has to be skipped.
-		if (first > clusterPort(config, CLUSTER_NODES_MAX - 1) || first + CLUSTER_NODES_MAX < config["base-port"]) return first;
+		if (first > clusterPort(config, MAX_CLUSTER_NODES - 1) || first + MAX_CLUSTER_NODES < config["base-port"]) return first;
 	}
 }

@@ -109,9 +109,9 @@ function parseExponent(text: string): number {
 /** Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such squarings, and can go higher. */
 function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);
-	if (exponent <= limits.LARGEST_TRANSFORM_EXPONENT) return exponent;
+	if (exponent <= limits.MAX_TRANSFORM_EXPONENT) return exponent;
 	throw new UsageError(
-		`M${exponent} is too large for a test, P-1 or a certificate, which take exponents up to ${limits.LARGEST_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
+		`M${exponent} is too large for a test, P-1 or a certificate, which take exponents up to ${limits.MAX_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
 	);
 }
 
@@ -131,9 +131,9 @@ function parseKind(text: string): "LL" | "PRP" {
 
 const FACTOR_OPTIONS = {
 	...optionGroup("Factor:", {
-		bits: { help: "look for factors below 2^BITS; default: as far as it pays off", read: integer(1, limits.LARGEST_FACTOR_BITS) },
-		b1: { help: "use P-1, which finds a factor 2kp + 1 if all prime powers in k are at most B1", read: integer(0, limits.LARGEST_B1) },
-		b2: { help: "with --b1: also run stage 2, which allows one prime factor of k up to B2", read: integer(0, limits.LARGEST_B2) },
+		bits: { help: "look for factors below 2^BITS; default: as far as it pays off", read: integer(1, limits.MAX_FACTOR_BITS) },
+		b1: { help: "use P-1, which finds a factor 2kp + 1 if all prime powers in k are at most B1", read: integer(0, limits.MAX_B1) },
+		b2: { help: "with --b1: also run stage 2, which allows one prime factor of k up to B2", read: integer(0, limits.MAX_B2) },
 		memory: SHARED_OPTIONS.memory,
 		threads: { ...SHARED_OPTIONS.threads, help: "threads that P-1 uses" },
 		nice: SHARED_OPTIONS.nice,
@@ -175,17 +175,17 @@ function factorSentence(result: FactorResult, hasExplicitBits: boolean): string 
 }
 
 function chooseSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>): FactorSearch {
-	if (exponent > limits.LARGEST_FACTORED_EXPONENT)
-		throw new UsageError(`the exponent can be at most ${limits.LARGEST_FACTORED_EXPONENT}: give a smaller one`);
+	if (exponent > limits.MAX_FACTORED_EXPONENT)
+		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: give a smaller one`);
 	if (b1 !== null && bits !== null) throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
 	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the bound of the second stage: give --b1 as well");
 	if (b1 !== null) {
-		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.refusalOfBounds({ b1, b2: b2 ?? 0 });
+		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.problemWithBounds({ b1, b2: b2 ?? 0 });
 		if (refusal !== undefined) throw new UsageError(`--b1, --b2: ${refusal}`);
 		return { method: "P-1", b1, b2: b2 ?? 0 };
 	}
 	if (bits === null) return { method: "TF" };
-	const maxBits = Math.floor(limits.LARGEST_K_BITS + Math.log2(2 * exponent));
+	const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
 	if (limits.needsLargerK(exponent, bits))
 		throw new UsageError(`--bits: at most ${maxBits} for the exponent ${exponent}; more would take years`);
 	return { method: "TF", bits };

@@ -4,7 +4,7 @@ import { optionGroup } from "../config/reading.ts";
 import { httpRoots } from "../config/values.ts";
 import { startClusterHttp } from "../http/serve.ts";
 import { defineCommand } from "./command.ts";
-import { CommandError, onEndSignal } from "./endings.ts";
+import { CommandError, onStopSignal } from "./shutdown.ts";
 
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
 	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: parseNodes },
@@ -37,7 +37,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			);
 		});
 		process.stderr.write(`dashboard: ${http.url}\n`);
-		await new Promise<void>(onEndSignal);
+		await new Promise<void>(onStopSignal);
 		await http.close();
 	},
 });

@@ -3,15 +3,15 @@
 import { NODE_OPTIONS } from "../config/options.ts";
 import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
-import { CHECK_IDS, type CheckId, CHECKS, checksUpTo, LEFT_OUT, type Part, PARTS, TITLE_OF } from "../lab/judge/checks.ts";
+import { CHECK_IDS, type CheckId, CHECKS, checksUpTo, UNTESTED_RULES, type Part, PARTS, PART_TITLES } from "../lab/judge/checks.ts";
 import { judge, type Verdict } from "../lab/judge/judge.ts";
 import type { Entry } from "../lab/judge/conversation.ts";
 import type { Outcome } from "../lab/judge/trial.ts";
-import { GENERATE_EVERY_MS } from "../protocol/base/limits.ts";
+import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import { chooseStyle, createPaint, sanitize } from "./terminal/style.ts";
 import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
-import { untilInterrupted } from "./endings.ts";
+import { untilInterrupted } from "./shutdown.ts";
 
 /** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };
@@ -32,7 +32,7 @@ const JUDGE_OPTIONS = {
 		"generate-every": {
 			...NODE_OPTIONS["generate-every"],
 			help: "seconds between two searches for a prime",
-			fallback: String(GENERATE_EVERY_MS / 1_000),
+			fallback: String(GENERATE_INTERVAL_MS / 1_000),
 		},
 	}),
 };
@@ -141,13 +141,13 @@ function jsonReport(verdict: Verdict, seconds: number): string {
 		return { ...check, outcome: is, ...rest, conversation };
 	});
 	const crashes = failedNodes.flatMap(({ isCrashed, ending, stderr }) => (isCrashed ? { ending, stderr } : []));
-	return `${JSON.stringify({ passed: hasPassed(verdict), seconds: Math.round(seconds * 10) / 10, checks: rows, crashes, left_out: LEFT_OUT })}\n`;
+	return `${JSON.stringify({ passed: hasPassed(verdict), seconds: Math.round(seconds * 10) / 10, checks: rows, crashes, left_out: UNTESTED_RULES })}\n`;
 }
 
 function textReport({ checks, failedNodes }: Verdict, seconds: number): string {
 	const parts = [...Map.groupBy(checks, ({ part }) => part)].map(([part, partChecks]) => {
 		const lines = partChecks.map(checkReport);
-		return `${paint.bold(`Level ${part}: ${TITLE_OF[part]}`)}\n${lines.join("")}`;
+		return `${paint.bold(`Level ${part}: ${PART_TITLES[part]}`)}\n${lines.join("")}`;
 	});
 	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program, so the output of one of them is enough.
 	const withOutput = failedNodes.filter(({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "");

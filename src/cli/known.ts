@@ -7,7 +7,7 @@ import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, ListParser } from "../gimps/known/list-parser.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { defineCommand, parseFileArgument } from "./command.ts";
-import { CommandError } from "./endings.ts";
+import { CommandError } from "./shutdown.ts";
 
 const KNOWN_OPTIONS = optionGroup("Known:", {
 	"data-dir": { ...SHARED_OPTIONS["data-dir"], help: "data folder of the nodes that will use the lists" },

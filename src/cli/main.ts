@@ -7,14 +7,14 @@ import { explainFileError } from "../platform/file-error.ts";
 import { VERSION } from "../platform/version.ts";
 import { isNpmStart, NODE_COMMAND_HINT, type ParsedCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
-import { installProcessHandlers } from "./endings.ts";
+import { installProcessHandlers } from "./shutdown.ts";
 
 type Parsed = Extract<Argv["parsed"], object>;
 
 const MAX_HELP_COLUMNS = 110;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 /** The names of errors whose messages are written for users. They are printed without a stack trace. */
-const USER_ERRORS = ["CommandError", "EngineError", "LedgerError", "MissingPackageError", "NetworkFailure", "RespondFileError"];
+const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
 
 installProcessHandlers();
 await bypassProxyForLocalhost();

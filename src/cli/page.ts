@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { CommandError } from "./endings.ts";
+import { CommandError } from "./shutdown.ts";
 
 const BUILT = new URL("../../dist/standalone/", import.meta.url);
 const PAGE = new URL("standalone.html", BUILT);

@@ -11,7 +11,7 @@ import { formatNetworkKey } from "../net/network-key.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { ownAddresses, reachableAddress } from "../platform/own-addresses.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
-import { CommandError, onEndSignal } from "./endings.ts";
+import { CommandError, onStopSignal } from "./shutdown.ts";
 
 const KEY_BYTES = 32;
 const OWNER_ONLY = 0o600;
@@ -54,7 +54,7 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 		let address = host ?? reachableAddress();
 		let close = await openBootstrapNode(address, port, host === null);
 		let isStopping = false;
-		onEndSignal(() => {
+		onStopSignal(() => {
 			isStopping = true;
 			void close().then(() => process.exit(0));
 		});
@@ -72,13 +72,13 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 
 /** Returns a function that closes the node. isDetected: whether the address was chosen by this command, not by the user. */
 async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
-	const { loadDht, openDht, portsFrom } = await import("../net/swarm/dht.ts");
+	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
 		if (error.code !== "EADDRINUSE") throw error;
-		throw new CommandError(`one of the UDP ports ${portsFrom(port)} is in use: give others with --port`);
+		throw new CommandError(`one of the UDP ports ${describePorts(port)} is in use: give others with --port`);
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
-	process.stderr.write(`DHT bootstrap node on the UDP ports ${portsFrom(port)}: ${instruction}\n`);
+	process.stderr.write(`DHT bootstrap node on the UDP ports ${describePorts(port)}: ${instruction}\n`);
 	if (isDetected && host === LOOPBACK)
 		process.stderr.write("found no network, so only nodes on this machine can connect: give the address of your network with --host\n");
 	return close;

@@ -14,7 +14,7 @@ const GIB = 2 ** 30;
 export const PROOF_OPTIONS = optionGroup("Proof:", {
 	"proof-power": {
 		help: "power of the proof: each step halves the time of a check and doubles the disk space; 0: no proof; default: depends on the exponent",
-		read: integer(0, powers.LARGEST_PROOF_POWER),
+		read: integer(0, powers.MAX_PROOF_POWER),
 	},
 	"proof-disk": { help: "maximum disk space to use during the test, in GiB", fallback: "10", read: gib },
 });
@@ -31,9 +31,9 @@ interface ProofRequest {
 
 /** Returns the proof, if any, and a description for the user. Rejects if the power is too high for the exponent, or a folder is not writable. */
 export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir }: ProofRequest) {
-	const maxPower = powers.largestPower(exponent);
+	const maxPower = powers.maxPower(exponent);
 	if (requested !== null && requested > maxPower) throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
-	const wanted = requested ?? powers.usualPower(exponent);
+	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	// statfs() needs an existing folder.
 	makeFolder(dataDir);

@@ -13,9 +13,9 @@ import { type Batch, recordsOf } from "../search/batch.ts";
 import type { ResultRecord } from "../search/record.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
-import { LedgerReader, type BatchRange } from "../storage/reader.ts";
+import { DatabaseReader, type BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
-import { CommandError } from "./endings.ts";
+import { CommandError } from "./shutdown.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
 	"data-dir": { ...SHARED_OPTIONS["data-dir"], help: "the node's data folder, or the folder in it that contains ledger.sqlite" },
@@ -48,7 +48,7 @@ export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
 async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Promise<void> {
 	const { from, to } = config;
 	const range = { from, ...(to === null ? {} : { to }), ...(config.mine ? { key: readPublicKey(folder) } : {}) };
-	const reader = new LedgerReader(folder);
+	const reader = new DatabaseReader(folder);
 	try {
 		const exclusionReason = config.all || config.mine ? () => null : excludeUntrusted(reader, folder);
 		const { batches, repeatedExponents, excluded } = scan(reader, range, exclusionReason);
@@ -75,7 +75,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 type ExclusionReason = (key: string) => string | null;
 
 /** Leaves out the results of keys that are not trusted yet, that published a false result, or that signed two versions of one batch ("forked"). */
-function excludeUntrusted(reader: LedgerReader, folder: string): ExclusionReason {
+function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReason {
 	const { standing, forks } = reader.values();
 	const trusted = new Set(standing.known).add(readPublicKey(folder));
 	const rejected = new Set(standing.wrong);
@@ -99,7 +99,7 @@ function findDatabaseFolder({ "data-dir": dataDir, port, id }: Config<typeof RES
 }
 
 /** The first of two passes. Counts the batches and, for each reason, the results that are left out, and finds the exponents that have several results. */
-function scan(reader: LedgerReader, range: BatchRange, exclusionReason: ExclusionReason) {
+function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
 	const repeatedExponents = new Set<number>();
 	const excluded = new Map<string, { records: number; readonly keys: Set<string> }>();

@@ -6,11 +6,11 @@ import type { Daemon } from "../daemon/daemon.ts";
 import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
 import type { ConditionerMessage, HeldReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { LedgerError } from "../storage/ledger.ts";
+import { StorageError } from "../storage/types.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import { createPaint, chooseStyle } from "./terminal/style.ts";
 import { asTyped, defineCommand, suggestBasePort } from "./command.ts";
-import { CommandError, exitOnOutputError, onEndSignal } from "./endings.ts";
+import { CommandError, exitOnOutputError, onStopSignal } from "./shutdown.ts";
 
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
@@ -56,7 +56,7 @@ async function runNode(config: NodeConfig): Promise<void> {
 		await supervise(await starting);
 	};
 
-	onEndSignal(() => whenStarted(stop));
+	onStopSignal(() => whenStarted(stop));
 	const first = await starting.catch((error: NodeJS.ErrnoException) => {
 		throw new CommandError(explainStartError(error, config));
 	});
@@ -84,7 +84,7 @@ function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
 }
 
 /** An environment variable that a cluster sets for its nodes. */
-export const IN_CLUSTER = "GIMPS_CLUSTER";
+export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
 
 /** The remedy for each option with an unusable value. A cluster chooses most of these values itself, so its users get different advice. */
 function remediesFor({ port }: NodeConfig) {
@@ -96,7 +96,7 @@ function remediesFor({ port }: NodeConfig) {
 		"http-host": "check --http-host",
 		"data-dir": "give this node another --port, which also gives it its own folder",
 	};
-	if (process.env[IN_CLUSTER] === undefined) return remedies;
+	if (process.env[IN_CLUSTER_VARIABLE] === undefined) return remedies;
 	const restart = "start the cluster again";
 	const anotherFolder = `give another folder with ${asTyped("--data-dir FOLDER")}`;
 	return { ...remedies, port: suggestBasePort(port), http: restart, host: restart, "http-host": restart, "data-dir": anotherFolder };
@@ -106,9 +106,9 @@ function remediesFor({ port }: NodeConfig) {
 function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): string {
 	const { name, code, syscall, message } = error;
 	const remedies = remediesFor(config);
-	if (error instanceof LedgerError && error.code === "in-use") return `${message}: stop that process first, or ${remedies["data-dir"]}`;
+	if (error instanceof StorageError && error.code === "in-use") return `${message}: stop that process first, or ${remedies["data-dir"]}`;
 	// These messages contain the remedy. Another data folder would not help, since this node's key and results are in this one.
-	if (error instanceof LedgerError || name === "MissingPackageError") return message;
+	if (error instanceof StorageError || name === "MissingPackageError") return message;
 	if (code === undefined || syscall === undefined) throw error;
 	if (syscall === "listen" || syscall === "bind") {
 		const port = "port" in error ? Number(error.port) : config.port;

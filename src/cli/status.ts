@@ -9,7 +9,7 @@ import { duration } from "./terminal/format.ts";
 import { canUseFullScreen, sanitize } from "./terminal/style.ts";
 import { truncate, openScreen, pad } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
-import { CommandError, onEndSignal } from "./endings.ts";
+import { CommandError, onStopSignal } from "./shutdown.ts";
 import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 
 /** Longer than a dashboard waits for a node that does not answer, so that the other nodes are still shown. */
@@ -83,7 +83,7 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 		screen?.draw(lines.slice(0, screen.size.rows).map((line) => truncate(line, screen.size.columns)));
 	};
 	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
-	onEndSignal(() => process.exit(0));
+	onStopSignal(() => process.exit(0));
 	for (;;) {
 		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(ifNoAnswer((message) => `${message}\n`));
 		if (screen === undefined) process.stdout.write(text);

@@ -6,7 +6,7 @@ import { decimal, workerCount } from "../config/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { CommandError, untilInterrupted } from "./endings.ts";
+import { CommandError, untilInterrupted } from "./shutdown.ts";
 import { duration, plural } from "./terminal/format.ts";
 
 const PROGRESS_INTERVAL_MS = 30_000;

@@ -3,8 +3,8 @@
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
-import { LedgerError } from "../storage/ledger.ts";
-import { CommandError, untilInterrupted } from "./endings.ts";
+import { StorageError } from "../storage/types.ts";
+import { CommandError, untilInterrupted } from "./shutdown.ts";
 
 const SLOW_SAVE_MESSAGE = "saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
 
@@ -36,7 +36,7 @@ function lockDataDir({ dataDir, folderOption = "--data-dir" }: TaskOptions): Fol
 	try {
 		return lockFolder(dataDir);
 	} catch (error) {
-		if (!(error instanceof LedgerError) || error.code !== "in-use") throw error;
+		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		throw new CommandError(`${error.message}: stop that process first, or give another folder with ${folderOption}`);
 	}
 }

@@ -28,7 +28,7 @@ export function addressOfKey(key: string): string {
 }
 
 /** The key in an address of the DHT; undefined for any other address. A key has 43 characters, so a host named "dht" with a port does not match. */
-export function keyIn(address: string): string | undefined {
+export function keyOfAddress(address: string): string | undefined {
 	return address.startsWith("dht:") && address.length > 40 ? address.slice(4) : undefined;
 }
 
@@ -79,7 +79,7 @@ export function reachOf(host: string): Reach {
 }
 
 /** Whether a peer at this distance may direct this node to the host. A peer on the internet, for example, cannot make it connect to private addresses. */
-export function mayName(peer: Reach, host: string): boolean {
+export function isAllowedFrom(peer: Reach, host: string): boolean {
 	return !isForbidden(host) && NEAREST_FIRST.indexOf(reachOf(host)) >= NEAREST_FIRST.indexOf(peer);
 }
 

@@ -3,7 +3,7 @@
 export interface Rate {
 	/** The size of the bucket: how many events are allowed at once after a pause. */
 	readonly burst: number;
-	readonly eachSecond: number;
+	readonly perSecond: number;
 }
 
 export class TokenBucket {
@@ -19,7 +19,7 @@ export class TokenBucket {
 
 	/** Takes a token. Returns false if the limit is reached. */
 	take(now: number): boolean {
-		this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#refilledAt) / 1_000) * this.#rate.eachSecond);
+		this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#refilledAt) / 1_000) * this.#rate.perSecond);
 		this.#refilledAt = now;
 		if (this.#tokens < 1) return false;
 		this.#tokens--;

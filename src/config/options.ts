@@ -4,18 +4,25 @@ import { availableParallelism } from "node:os";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
 import { KERNEL_CHOICES } from "../engine/limits.ts";
-import { EVICT_EVERY_MS, GENERATE_EVERY_MS, VALID_TTL_MAX, PING_EVERY_MS, PRIME_TTL, STALE_AFTER_MS } from "../protocol/base/limits.ts";
+import {
+	EVICT_INTERVAL_MS,
+	GENERATE_INTERVAL_MS,
+	MAX_VALID_TTL,
+	PING_INTERVAL_MS,
+	PRIME_TTL,
+	STALE_AFTER_MS,
+} from "../protocol/base/limits.ts";
 import { DIALLED_LINKS } from "../protocol/limits.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { DOUBLE_CHECK_SHARE } from "../search/limits.ts";
 import { LOG_FORMATS } from "../cli/terminal/style.ts";
-import { DEFAULT_LIMITS, LINK_LIMIT } from "../net/limits.ts";
+import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 
-const { lineLimitBytes, linkQueueLimitBytes, linksKeptForDials } = DEFAULT_LIMITS;
+const { lineLimitBytes, linkQueueLimitBytes, reservedOutboundLinks } = DEFAULT_LIMITS;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;
 /** The network that --join without a name joins. */
 export const PUBLIC_NETWORK = "public";
-export const CLUSTER_NODES_MAX = 64;
+export const MAX_CLUSTER_NODES = 64;
 /** With --searchers, the nodes that do not search start at least this far above --base-port, which leaves ports in between for users' own nodes. */
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */
@@ -23,8 +30,8 @@ const COMMON_OPTIONS = "nodes base-port port peers host advertise join name work
 
 const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`, read: parse.oneOf(LOG_FORMATS) };
 const visitors = { help: "port of a page that lets browsers on your network join as nodes; default: off", read: parse.port };
-const linkCount = parse.integer(0, linksKeptForDials);
-const nodeCount = parse.integer(0, CLUSTER_NODES_MAX);
+const linkCount = parse.integer(0, reservedOutboundLinks);
+const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
 /** Options that a cluster passes on to each of its nodes. */
 export const SHARED_OPTIONS = {
@@ -58,20 +65,20 @@ export const SHARED_OPTIONS = {
 	},
 	"exit-when-done": flagOption("exit when every exponent up to --to has a result and the peers have received it"),
 	"generate-every": {
-		help: `seconds between two searches for a prime; default: ${GENERATE_EVERY_MS / 1_000}, or 0 with --exit-when-done`,
+		help: `seconds between two searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
 		// parse.seconds() refuses 0, which here means that the next search starts at once.
 		read: (seconds: string) => (seconds === "0" ? 0 : parse.seconds(seconds)),
 	},
-	"ping-every": secondsOption("seconds between two PINGs to each peer", PING_EVERY_MS),
-	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_EVERY_MS),
+	"ping-every": secondsOption("seconds between two PINGs to each peer", PING_INTERVAL_MS),
+	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_INTERVAL_MS),
 	"stale-after": secondsOption("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
 	"prime-ttl": {
 		help: "how many times a PRIME message from this node may be forwarded",
 		fallback: String(PRIME_TTL),
-		read: parse.integer(0, VALID_TTL_MAX),
+		read: parse.integer(0, MAX_VALID_TTL),
 	},
 	"network-key": { help: "key file from gimps-node key; only nodes with the same key can connect", read: parse.networkKey },
-	"max-links": { help: "maximum number of connections to peers", fallback: String(LINK_LIMIT), read: parse.integer(1, 65_535) },
+	"max-links": { help: "maximum number of connections to peers", fallback: String(MAX_LINKS), read: parse.integer(1, 65_535) },
 	"max-line-kib": kibOption("longest line accepted from a peer, in KiB", lineLimitBytes, 16_384),
 	"max-queue-kib": kibOption("maximum data queued for one peer, in KiB", linkQueueLimitBytes, 1_048_576),
 	"log-level": { help: `lowest level to log: ${LOG_LEVELS.join(", ")}`, fallback: "info", read: parse.oneOf(LOG_LEVELS) },
@@ -109,7 +116,7 @@ export const NODE_OPTIONS = withHelpGroups({
 });
 
 export const CLUSTER_OPTIONS = withHelpGroups({
-	nodes: { help: "number of nodes", fallback: "4", read: parse.integer(1, CLUSTER_NODES_MAX) },
+	nodes: { help: "number of nodes", fallback: "4", read: parse.integer(1, MAX_CLUSTER_NODES) },
 	listeners: { help: "how many nodes do not search, but only check and forward primes", fallback: "0", read: nodeCount },
 	searchers: { help: "how many nodes search; they have the first ports; default: all but the --listeners", read: nodeCount },
 	links: { help: "approximate number of connections per node; default: each connects to 8 others", read: linkCount },
@@ -117,7 +124,7 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 	"base-port": {
 		help: "port of the first node; the other nodes take the ports after it",
 		fallback: "5001",
-		read: parse.integer(1, 65_536 - CLUSTER_NODES_MAX),
+		read: parse.integer(1, 65_536 - MAX_CLUSTER_NODES),
 	},
 	http: { help: "port of the dashboard; 0: any free port", fallback: "8080", read: parse.integer(0, 65_535) },
 	visitors,

@@ -20,10 +20,10 @@ import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import { wireForm } from "../protocol/messages/kinds.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../protocol/messages/parse.ts";
 import type { Respond } from "../protocol/respond.ts";
-import { dividesMersenne, refutes } from "../search/exponents.ts";
+import { dividesMersenne, failsQuickCheck } from "../search/exponents.ts";
 import type { Want } from "../search/payloads.ts";
 import type { Identity } from "../storage/identity.ts";
-import type { Ledger } from "../storage/open-ledger.ts";
+import type { NodeDatabase } from "../storage/node-database.ts";
 import { hashText } from "../storage/signatures.ts";
 import { EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
 import { KnownLists } from "./known-lists.ts";
@@ -43,7 +43,7 @@ const QUEUED_TESTS_PER_WORKER = 20;
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
 export interface Resources {
 	readonly log: Logger;
-	readonly database: Ledger;
+	readonly database: NodeDatabase;
 	readonly identity: Identity;
 	/** Two pools of compute processes, so that our own search and the verification of peers' results do not wait for each other. */
 	readonly searchEngine: Engine;
@@ -74,7 +74,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		// A signature takes only about 50 microseconds.
 		sign: (text) => identity.sign(text),
 		hash: hashText,
-		refutes,
+		refutes: failsQuickCheck,
 		secondsPerCheck: (exponent) => secondsPerCheck(checkEngine, exponent),
 		isFactor: dividesMersenne,
 		isListedComposite: (exponent): boolean => lists.isListedComposite(exponent),
@@ -128,8 +128,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		config,
 		key: identity.publicKey,
 		feed,
-		unpublishedRecords: () => core.shared?.journals.writer.pending ?? null,
-		isResolved: (exponent) => core.isSettled(exponent),
+		unpublishedRecords: () => core.shared?.journals.writer.pendingCount ?? null,
+		isResolved: (exponent) => core.isResolved(exponent),
 		onFailure: (error) => logFailure("ledger", { ledger: error.message }),
 	});
 	const proofs = new ProofFiles({
@@ -181,7 +181,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		storage: {
-			write: (records, durable, onStored) => void database.keep(records, { durable }).then(() => onStored(null), onStored),
+			write: (records, durable, onStored) => void database.write(records, { durable }).then(() => onStored(null), onStored),
 			"read-batches": (output) => void readBatches(output.id, output.wants),
 		},
 		signatures: createVerifier(feed),
@@ -249,7 +249,7 @@ function swarmOptions(config: NodeConfig, resources: Resources, recorder: EventR
 		isQuiet: quiet,
 		onRelaying: isRelay ? () => recorder.write("relaying", { hint: "--relay false ends that" }) : null,
 		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
-		onTable: (isReachable) => recorder.write(isReachable ? "table-reached" : "table-missed", { join: name }),
-		onNobody: () => recorder.write("nobody-found", { join: name, hint }),
+		onDhtReachable: (isReachable) => recorder.write(isReachable ? "table-reached" : "table-missed", { join: name }),
+		onNobodyFound: () => recorder.write("nobody-found", { join: name, hint }),
 	};
 }

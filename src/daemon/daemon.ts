@@ -13,7 +13,7 @@ import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { openIdentity } from "../storage/identity.ts";
-import { openLedger } from "../storage/open-ledger.ts";
+import { openNodeDatabase } from "../storage/node-database.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
@@ -43,7 +43,7 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 	const onLog = (line: string): void => log.warn({ engine: line }, LOG_LINES.engine.text);
 	const onReport = (line: string): void => log.warn({ ledger: line }, LOG_LINES.ledger.text);
 	// A node with --throttle shares its machine with other work, so it saves the memory of a database thread.
-	const database = await openLedger({ folder, onReport, hasThread: config.throttle === 100 });
+	const database = await openNodeDatabase({ folder, onReport, hasThread: config.throttle === 100 });
 	try {
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
 		const { workers, threads, nice, throttle, kernel, memory } = config;
@@ -102,13 +102,13 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		/** Resolves when all exponents up to --to are resolved and the peers know that. */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.shared?.journals.isKeySpent === true, 0),
+		keySpent: () => waitUntil(() => core.shared?.journals.isKeyUnusable === true, 0),
 		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
 		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
 			node.conditioner.onHeld = (count) => sendToCluster({ type: "held", count });
 			node.sharedChecks.sendToCluster = sendToCluster;
 			if (message.type === "check") node.sharedChecks.onAnswer(message);
-			else node.conditioner.take(message);
+			else node.conditioner.handleCommand(message);
 		},
 		/** Saves running tests, stores the last results and closes everything. May be called repeatedly. */
 		stop,
@@ -132,9 +132,11 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 function maintain({ core, engines, database, tests, recorder, workDone }: DaemonNode): void {
 	// Delete the save files of tests that will not be continued, because their exponents have been resolved.
 	for (const engine of engines)
-		engine.tidy((exponent) => core.isSettled(exponent)).catch((error: Error) => recorder.write("engine", { engine: error.message }));
+		engine
+			.removeSupersededSaves((exponent) => core.isResolved(exponent))
+			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
-	database.keep({ peers: core.node.links.addressBook.answering() }, { durable: false }).catch(() => {});
+	database.write({ peers: core.node.links.addressBook.addressesToStore() }, { durable: false }).catch(() => {});
 	// Log the progress, since finds become rare.
 	const above = searchedAbove(core);
 	if (above === null) return;

@@ -7,8 +7,8 @@ import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgres
 import type { TestingState } from "../http/contract.ts";
 import type { Input } from "../node/events.ts";
 import type { Verdict } from "../protocol/base/events.ts";
-import { LONGEST_CHECK_SECONDS } from "../protocol/limits.ts";
-import { isKnown, isMersenne, LARGEST_EXPONENT } from "../search/exponents.ts";
+import { MAX_CHECK_SECONDS } from "../protocol/limits.ts";
+import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT } from "../search/exponents.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
@@ -34,7 +34,7 @@ interface SearchTest extends RunningTest {
 
 interface Dependencies {
 	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
-	readonly searchEngine: Pick<Engine, "test" | "begun" | "estimateSeconds">;
+	readonly searchEngine: Pick<Engine, "test" | "resumableKinds" | "estimateSeconds">;
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "addOwn" | "drop">;
 	readonly feed: (input: Input) => void;
@@ -127,7 +127,7 @@ export class EngineAdapter {
 		// Proofs are for other nodes, so a node that searches alone makes none.
 		const isProofUseful = config.search === "shared" && searchEngine.estimateSeconds(exponent) > config["prove-above"];
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
-		const resumableKinds = searchEngine.begun(exponent);
+		const resumableKinds = searchEngine.resumableKinds(exponent);
 		const resumableKind = resumableKinds.includes(preferredKind) ? preferredKind : resumableKinds[0];
 		const kind = requestedKind ?? resumableKind ?? preferredKind;
 		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent) : undefined;
@@ -139,7 +139,7 @@ export class EngineAdapter {
 		const { searchEngine, checkEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
-			return { verdict: isMersenne(exponent) ? "prime" : "composite", outcome: null };
+			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
 		// If the search is testing the same exponent, we use its result, unless that test is cancelled or fails.
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
@@ -157,7 +157,7 @@ export class EngineAdapter {
 			if (!(error instanceof Error)) throw error;
 			onFailure("check-failed", error);
 			// Without a test we can still look the exponent up in the list of known Mersenne primes.
-			return { verdict: isKnown(exponent) ? "known" : "unverified", outcome: null };
+			return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
 		} finally {
 			this.#claimTests.delete(test);
 		}
@@ -198,5 +198,5 @@ function testingState({ exponent, stageProgress, overallProgress }: RunningTest,
 /** Estimates the duration of check(). The special value 0 means "too long": the core then relies on the list of known primes instead. */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
 	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
-	return seconds > LONGEST_CHECK_SECONDS ? 0 : seconds;
+	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
 }

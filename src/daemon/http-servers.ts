@@ -5,17 +5,17 @@ import { isLoopback, parseHost } from "../common/address.ts";
 import type { NodeConfig } from "../config/options.ts";
 import type { NodeControl, NodeView } from "../http/contract.ts";
 import type { HttpServer, ServerOptions } from "../http/http.ts";
-import type { RunningHttp } from "../http/serve.ts";
+import type { Dashboard } from "../http/serve.ts";
 import type { Host } from "../http/visitors.ts";
 import type { Transport } from "../net/transport.ts";
 import type { Upgrade } from "../net/websocket.ts";
 import { type DaemonNode, nodeFolder } from "./create-node.ts";
-import { count } from "./reports/message-log.ts";
+import { increment } from "./reports/message-log.ts";
 
 export class HttpServers {
 	readonly #config: NodeConfig;
 	readonly #node: DaemonNode;
-	#dashboard: RunningHttp | undefined;
+	#dashboard: Dashboard | undefined;
 	#visitorServer: HttpServer | undefined;
 
 	constructor(config: NodeConfig, node: DaemonNode) {
@@ -37,7 +37,7 @@ export class HttpServers {
 				allowedHosts: config["http-allow"],
 				peerUrls: config["http-peers"],
 				findsFile: join(nodeFolder(config), "finds.jsonl"),
-				onRefused: () => count(recorder.messageLog.counts.connections_refused, "too many HTTP connections"),
+				onRefused: () => increment(recorder.messageLog.counts.connections_refused, "too many HTTP connections"),
 				// A private network has no visitors, because a browser does not have the network key.
 				...(config["network-key"] === null && { visitors: config.visitors, upgrade: acceptClusterVisitors(transport) }),
 			});

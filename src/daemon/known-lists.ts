@@ -56,10 +56,10 @@ export class KnownLists {
 		try {
 			const { "data-dir": dataDir, from, to } = this.#options.config;
 			const end = to ?? Number.MAX_SAFE_INTEGER;
-			if (this.#isStopped || (this.#store === null && !KnownStore.isIn(dataDir))) return;
+			if (this.#isStopped || (this.#store === null && !KnownStore.existsIn(dataDir))) return;
 			this.#store ??= new KnownStore(dataDir);
-			const { latest } = this.#store;
-			if (latest === this.#lastListId) return;
+			const { latestImport } = this.#store;
+			if (latestImport === this.#lastListId) return;
 			const composites: number[] = [];
 			let above: number | undefined = from - 1;
 			while (above !== undefined) {
@@ -70,7 +70,7 @@ export class KnownLists {
 				if (this.#isStopped) return;
 			}
 			this.#composites = Uint32Array.from(composites);
-			this.#lastListId = latest;
+			this.#lastListId = latestImport;
 			this.counts = this.#store.counts(from, end);
 		} catch (error) {
 			this.#options.onFailure(error as Error);
@@ -112,16 +112,16 @@ export class KnownLists {
 		const { key, isResolved, feed, unpublishedRecords } = this.#options;
 		const store = this.#store;
 		const newestList = this.#lastListId;
-		if (store === null || unpublishedRecords() === null || store.publishedBy(key) === newestList) return;
+		if (store === null || unpublishedRecords() === null || store.lastImportPublishedBy(key) === newestList) return;
 		// Nodes that share the lists take turns. The later ones have received the first one's factors by then, and skip them as resolved.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
-		const lastPublishedList = store.publishedBy(key);
+		const lastPublishedList = store.lastImportPublishedBy(key);
 		let above = 0;
 		while (!this.#isStopped) {
 			const factors = store.factors(lastPublishedList, above, FACTORS_PER_STEP);
 			const last = factors.at(-1);
-			if (last === undefined) return store.notePublished(key, newestList);
+			if (last === undefined) return store.markPublished(key, newestList);
 			above = last.exponent;
 			// Each factor is checked by division, since this node will sign it.
 			const newFactors = factors.filter(({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor));

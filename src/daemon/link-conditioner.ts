@@ -67,7 +67,7 @@ export class LinkConditioner<Sent = AnyMessage> {
 	}
 
 	/** Handles a command from the cluster. */
-	take(message: ConditionerMessage): void {
+	handleCommand(message: ConditionerMessage): void {
 		if (message.type === "turn") return this.#conditions.isPaused ? this.#dependencies.wake() : undefined;
 		if (message.type === "step") return this.#releaseWhile(({ sentAt }) => sentAt < message.before);
 		const wasPaused = this.#conditions.isPaused;

@@ -9,7 +9,7 @@ import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
-import { powerWithin, usualPower } from "../engine/proof-power.ts";
+import { powerWithin, defaultPower } from "../engine/proof-power.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { open, rename, rm, rmSync } from "../platform/retrying-files.ts";
@@ -47,7 +47,7 @@ export class ProofFiles {
 
 	/** Plans the proof of a new test. One of power n is verified 2^n times faster than the test, but a higher n needs more disk. Undefined if none fits. */
 	async plan(exponent: number): Promise<ProofOptions | undefined> {
-		const power = powerWithin(exponent, usualPower(exponent), await this.#usableBytes(0));
+		const power = powerWithin(exponent, defaultPower(exponent), await this.#usableBytes(0));
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 

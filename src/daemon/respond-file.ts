@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { types } from "node:util";
 import { createContext, runInContext } from "node:vm";
 import type { Action, Respond } from "../protocol/respond.ts";
-import { actionsOf, explained, shown } from "../protocol/valid-actions.ts";
+import { callRespond, explainError, formatValue } from "../protocol/valid-actions.ts";
 import { Python } from "../python/python-respond.ts";
 import type { EventRecorder } from "./reports/event-recorder.ts";
 
@@ -95,7 +95,7 @@ export function guarded(respond: Respond, file: string, onProblem: ProblemListen
 	const context = createContext({});
 	return (state, message) => {
 		try {
-			context["answer"] = () => actionsOf(respond, state, message);
+			context["answer"] = () => callRespond(respond, state, message);
 			return runInContext("answer()", context, { timeout, displayErrors: false }) as readonly Action[];
 		} catch (error) {
 			const problem = describeError(error, file);
@@ -112,12 +112,12 @@ export function guarded(respond: Respond, file: string, onProblem: ProblemListen
 
 /** Finds the line of the user's file in the error's stack. */
 function describeError(error: unknown, file: string): RespondProblem {
-	if (!types.isNativeError(error)) return { reason: shown(error), at: file };
+	if (!types.isNativeError(error)) return { reason: formatValue(error), at: file };
 	const path = resolve(file);
 	// Depending on the loader, the stack has the file's URL, its path, or only its name.
 	const line = [pathToFileURL(path).href, path, basename(path)].flatMap((name) => {
 		const [, afterName = ""] = (error.stack ?? "").split(name);
 		return /^(?:\?load=\d+)?:(\d+)/.exec(afterName)?.[1] ?? [];
 	})[0];
-	return { reason: explained(error.message), at: line === undefined ? file : `${file}:${line}` };
+	return { reason: explainError(error.message), at: line === undefined ? file : `${file}:${line}` };
 }

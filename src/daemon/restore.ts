@@ -3,7 +3,7 @@ import type { RestoredCore } from "../node/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import type { Retired } from "../storage/identity.ts";
-import type { StoredState } from "../storage/ledger.ts";
+import type { StoredState } from "../storage/types.ts";
 
 export function restoreCore(stored: StoredState, ownKey: string): RestoredCore {
 	const { primes, peers, standing, lostKey, ...search } = stored;

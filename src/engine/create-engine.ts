@@ -4,7 +4,7 @@
 import { type Engine, EngineError, type EngineOptions, type TestOptions } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
-import { LARGEST_LANE_EXPONENT } from "./limits.ts";
+import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
 import { ComputeProcess } from "./process/compute-process.ts";
@@ -28,11 +28,11 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 		factor: (exponent, search, jobOptions) => pool.submit({ type: "factor", exponent, search }, jobOptions),
 		verifyProof: (file, jobOptions) => pool.submit({ type: "verify", file }, jobOptions),
 		certify: (request, jobOptions) => pool.submit({ type: "certify", ...request }, jobOptions),
-		begun: (exponent) => (["LL", "PRP"] as const).filter((kind) => hasSave(dataDir, exponent, kind)),
-		async forget(exponent) {
+		resumableKinds: (exponent) => (["LL", "PRP"] as const).filter((kind) => hasSave(dataDir, exponent, kind)),
+		async forgetFinishedTests(exponent) {
 			if (dataDir !== null) await removeFinishedSaves(testsFolder(dataDir), exponent);
 		},
-		async tidy(isSuperseded) {
+		async removeSupersededSaves(isSuperseded) {
 			const inUse = pool.requestedExponents();
 			if (dataDir !== null) await removeSuperseded(testsFolder(dataDir), (exponent) => !inUse.has(exponent) && isSuperseded(exponent));
 		},
@@ -142,7 +142,7 @@ class Pool {
 
 	#isShort({ order, deaths }: Job): boolean {
 		if (order.type !== "test" || deaths > 0) return false;
-		return order.exponent <= LARGEST_LANE_EXPONENT || this.costs.testSeconds(order.exponent) < SHORT_JOB_SECONDS;
+		return order.exponent <= MAX_LANE_EXPONENT || this.costs.testSeconds(order.exponent) < SHORT_JOB_SECONDS;
 	}
 
 	#startWorker(): Worker {

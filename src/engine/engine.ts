@@ -23,11 +23,11 @@ export interface Engine {
 	/** Does the squarings with which GIMPS's server certifies someone else's proof. Rejects with EngineError if the start value is invalid. */
 	certify(request: CertificateRequest, options?: WorkOptions): Promise<Certificate>;
 	/** Removes the saves of this exponent's finished tests. Store their results first, because a later request starts from scratch. */
-	forget(exponent: number): Promise<void>;
+	forgetFinishedTests(exponent: number): Promise<void>;
 	/** The kinds of test that have been started for this exponent and can be resumed from a save. */
-	begun(exponent: number): readonly TestKind[];
+	resumableKinds(exponent: number): readonly TestKind[];
 	/** Removes the saves of exponents whose results are known from elsewhere, after a grace period that grows with the work in them (at most a month). */
-	tidy(isSuperseded: (exponent: number) => boolean): Promise<void>;
+	removeSupersededSaves(isSuperseded: (exponent: number) => boolean): Promise<void>;
 	/** Estimated seconds that test() would take on this machine, based on the measurements so far. */
 	estimateSeconds(exponent: number): number;
 	/** Squarings, and processor time in seconds, that all workers have reported since the start. */
@@ -248,7 +248,7 @@ export interface ProofOptions {
 	readonly power: number;
 	readonly file: string;
 	/** If the disk is full at the end of the test, wait until there is space for the proof. Default: return the result without a proof. */
-	readonly waitsForRoom?: boolean;
+	readonly waitsForDiskSpace?: boolean;
 }
 
 export interface ProofSummary {

@@ -10,42 +10,42 @@ export const KERNEL_CHOICES = ["auto", "native", "native-512", "native-256", "wa
 export type KernelChoice = (typeof KERNEL_CHOICES)[number];
 
 /** For smaller exponents the words of a transform would be too short to hold a carry, and BigInt is as fast. */
-export const SMALLEST_TRANSFORM_EXPONENT = 600;
+export const MIN_TRANSFORM_EXPONENT = 600;
 /** The longest transform has 2^24 words, which suffices for slightly larger exponents. */
-export const LARGEST_TRANSFORM_EXPONENT = 280_000_000;
+export const MAX_TRANSFORM_EXPONENT = 280_000_000;
 
 /**
  * Exponents up to this one are tested side by side, one in each SIMD lane. It is the largest with a transform of 16K words. In machine code, eight
  * lanes gain 10 to 25 % up to 8K words and almost nothing from 14K words on; in WebAssembly, four lanes gain 10 % up to 32K words.
  */
-export const LARGEST_LANE_EXPONENT = 339_000;
+export const MAX_LANE_EXPONENT = 339_000;
 
 /** The largest exponent for trial factoring. 2p then fits into 32 bits. */
-export const LARGEST_FACTORED_EXPONENT = 2 ** 31 - 1;
+export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;
 /** The maximum size of a factor. The kernels hold it in two words of 48 bits, and need some of these bits for intermediate results. */
-export const LARGEST_FACTOR_BITS = 85;
+export const MAX_FACTOR_BITS = 85;
 /** k is counted in doubles, which are exact up to 2^53. */
-export const LARGEST_K_BITS = 53;
+export const MAX_K_BITS = 53;
 
 /** Whether trial factoring up to 2^bits would need a k above that limit. The search never goes beyond the square root of 2^p - 1. */
 export function needsLargerK(exponent: number, bits: number): boolean {
-	return Math.min(bits, exponent / 2) - Math.log2(2 * exponent) > LARGEST_K_BITS;
+	return Math.min(bits, exponent / 2) - Math.log2(2 * exponent) > MAX_K_BITS;
 }
 
 /** The maximum for the bound B1 of Pollard's P-1 method. The product of all prime powers up to it has 144 million bits. */
-export const LARGEST_B1 = 10 ** 8;
+export const MAX_B1 = 10 ** 8;
 /** The maximum for B2, the bound of P-1's second stage. It is far above what is worthwhile, even for the largest exponents. */
-export const LARGEST_B2 = 10 ** 9;
+export const MAX_B2 = 10 ** 9;
 /** The minimum B1 if there is a second stage, because that stage skips the primes that divide its step size, which go up to 11. */
-export const SMALLEST_B1_BEFORE_B2 = 11;
+export const MIN_B1_WITH_B2 = 11;
 
 /** When GIMPS's server sends the start value for certifying a proof, it puts the value's MD5 in front, as this many hex digits. */
 export const MD5_DIGITS = 32;
 
 /** Returns what is wrong with these bounds of P-1, or undefined if they are valid. A B2 up to B1 means that there is no second stage. */
-export function refusalOfBounds({ b1, b2 }: { readonly b1: number; readonly b2: number }): string | undefined {
-	if (!Number.isInteger(b1) || b1 < 2 || b1 > LARGEST_B1) return `B1 must be a whole number from 2 to ${LARGEST_B1}`;
+export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2: number }): string | undefined {
+	if (!Number.isInteger(b1) || b1 < 2 || b1 > MAX_B1) return `B1 must be a whole number from 2 to ${MAX_B1}`;
 	if (b2 <= b1) return undefined;
-	if (!Number.isInteger(b2) || b2 > LARGEST_B2) return `B2 must be a whole number up to ${LARGEST_B2}`;
-	return b1 < SMALLEST_B1_BEFORE_B2 ? `B1 must be at least ${SMALLEST_B1_BEFORE_B2} where there is a B2` : undefined;
+	if (!Number.isInteger(b2) || b2 > MAX_B2) return `B2 must be a whole number up to ${MAX_B2}`;
+	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} where there is a B2` : undefined;
 }

@@ -22,29 +22,29 @@ const MD5_BYTES = 16;
 interface ImportOptions {
 	readonly folder: string;
 	readonly dataDir: string;
-	readonly say: (line: string) => void;
+	readonly log: (line: string) => void;
 }
 
 interface UnfinishedTest {
 	readonly exponent: number;
 	readonly kind: TestKind;
 	/** Whether a run with this final shift (the random bit rotation that tells runs apart) has a result. A new test must not reuse that run's save. */
-	readonly hasEnded: (shift: number) => boolean;
+	readonly hasResultWithShift: (shift: number) => boolean;
 }
 
 /** Logs each unfinished piece of work that cannot be continued here. */
-export function logUnsupportedWork({ folder, say }: ImportOptions): void {
+export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	for (const { name, file } of savesIn(folder)) {
 		const kind = UNSUPPORTED_WORK[name.charAt(0)];
 		if (kind !== undefined && !name.includes("."))
-			say(`${name}: Prime95's unfinished ${kind} of M${exponentOfPrime95(file)} cannot be continued here`);
+			log(`${name}: Prime95's unfinished ${kind} of M${exponentOfPrime95(file)} cannot be continued here`);
 	}
 }
 
 /** Converts Prime95's save of this test into our format, if there is one. File system errors are passed on. */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
-	const { exponent, kind, hasEnded } = test;
-	const { folder, dataDir, say } = options;
+	const { exponent, kind, hasResultWithShift } = test;
+	const { folder, dataDir, log } = options;
 	let furthest: { readonly name: string; readonly save: Prime95Save } | undefined;
 	for (const { name, file } of savesIn(folder)) {
 		if (!name.startsWith("p") || exponentOfPrime95(file) !== exponent) continue;
@@ -54,25 +54,25 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 			if (save.state.current.iteration > (furthest?.save.state.current.iteration ?? 0)) furthest = { name, save };
 		} catch (error) {
 			if (!(error instanceof InvalidSaveError)) throw error;
-			say(`${name}: Prime95's unfinished test of M${exponent} cannot be continued here: ${error.message}`);
+			log(`${name}: Prime95's unfinished test of M${exponent} cannot be continued here: ${error.message}`);
 		}
 	}
 	if (furthest === undefined) return;
 	const { name, save } = furthest;
 	const { iteration, shift } = save.state.current;
-	if (hasEnded(shiftAfter(shift, save.iterations - iteration, exponent))) return;
+	if (hasResultWithShift(shiftAfter(shift, save.iterations - iteration, exponent))) return;
 	const residues = await copyResidues(options, name, save);
-	await saveStoreFor(dataDir, saveName(exponent, kind), say)?.write(save);
+	await saveStoreFor(dataDir, saveName(exponent, kind), log)?.write(save);
 	const proof = residues > 0 ? `, with ${residues} residues for its proof` : "";
-	say(`M${exponent}: continues where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`);
+	log(`M${exponent}: continues where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`);
 }
 
 /** Copies the residues for the proof and returns how many. Prime95 stores them in order in one file, each preceded by its MD5. */
-async function copyResidues({ folder, dataDir, say }: ImportOptions, name: string, save: Prime95Save): Promise<number> {
+async function copyResidues({ folder, dataDir, log }: ImportOptions, name: string, save: Prime95Save): Promise<number> {
 	const { exponent, current } = save.state;
 	const power = save.proofPower;
 	await using file = await open(join(folder, `${name.split(".")[0]}.residues`), "r").catch(() => undefined);
-	const store = new ResidueStore({ folder: residueFolder(dataDir, exponent), exponent, power, resumedAt: 0, onWarning: say });
+	const store = new ResidueStore({ folder: residueFolder(dataDir, exponent), exponent, power, resumedAt: 0, onWarning: log });
 	const length = MD5_BYTES + Math.ceil(exponent / 8);
 	let count = 0;
 	for (const [i, point] of proofPoints(exponent, power).entries()) {

@@ -7,20 +7,20 @@ const POWER_5_EXPONENT = 105_000;
 /** Above each of these exponents, the power goes up by one more. */
 const POWER_THRESHOLDS = [420_000, 1_700_000, 6_700_000, 26_600_000, 106_500_000, 414_200_000] as const;
 /** A proof with a higher power would take more work than the test. */
-export const LARGEST_PROOF_POWER = 12;
+export const MAX_PROOF_POWER = 12;
 /** Each residue is stored with its SHA-256. */
 const DIGEST_BYTES = 32;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
-export function usualPower(exponent: number): number {
+export function defaultPower(exponent: number): number {
 	if (exponent > POWER_5_EXPONENT) return 5 + POWER_THRESHOLDS.filter((threshold) => exponent > threshold).length;
 	// Continues the pattern downwards: one less for each factor of 4.
 	return Math.max(0, 5 - Math.ceil(Math.log2(POWER_5_EXPONENT / exponent) / 2));
 }
 
 /** The largest power for which 2^power residues of the test lie at different iterations. */
-export function largestPower(exponent: number): number {
-	return Math.min(LARGEST_PROOF_POWER, Math.max(0, Math.floor(Math.log2(exponent)) - 1));
+export function maxPower(exponent: number): number {
+	return Math.min(MAX_PROOF_POWER, Math.max(0, Math.floor(Math.log2(exponent)) - 1));
 }
 
 export function residueFolder(dataDir: string, exponent: number): string {

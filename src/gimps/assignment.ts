@@ -62,7 +62,7 @@ type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly f
 /** A first LL test is always repeated later, so a factor saves two tests. */
 const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
 /** The length of the longest test. No certificate needs more. */
-const MAX_SQUARINGS = limits.LARGEST_TRANSFORM_EXPONENT;
+const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
 /** Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS". */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
 /** Every other line is a comment. A line that starts with a number or an id is probably an assignment that was copied incompletely. */
@@ -145,11 +145,11 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 /** Factor=p,from,to, both in bits. An older form has no upper limit. */
 function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 	const [p, low, high] = atMost(3, fields);
-	const exponent = parseExponent(p, limits.LARGEST_FACTORED_EXPONENT);
+	const exponent = parseExponent(p, limits.MAX_FACTORED_EXPONENT);
 	const from = Math.floor(parseNumber(low, "bits"));
 	const to = Number(high) === 0 ? undefined : parseBits(high);
 	if (to !== undefined && to <= from) throw new Refusal(`the range from ${from} to ${to} bits is empty`);
-	if (to !== undefined && (to > limits.LARGEST_FACTOR_BITS || limits.needsLargerK(exponent, to)))
+	if (to !== undefined && (to > limits.MAX_FACTOR_BITS || limits.needsLargerK(exponent, to)))
 		throw new Refusal(`factors of ${to} bits are too large for this program`);
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
 }
@@ -170,8 +170,8 @@ function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 	const [p, b1, b2 = "0", ...ignored] = reduceToExponent(fields);
 	refuseKnownFactors(fields, "exclude known factors");
 	for (const field of atMost(2, ignored)) parseNumber(field, "further fields");
-	const bound = { b1: parseBound("B1", b1, limits.LARGEST_B1), b2: parseBound("B2", b2, limits.LARGEST_B2) };
-	const reason = limits.refusalOfBounds(bound);
+	const bound = { b1: parseBound("B1", b1, limits.MAX_B1), b2: parseBound("B2", b2, limits.MAX_B2) };
+	const reason = limits.problemWithBounds(bound);
 	if (reason !== undefined) throw new Refusal(reason);
 	return { type: "P-1", keyword: "Pminus1", aid, exponent: parseExponent(p), bound };
 }
@@ -205,7 +205,7 @@ function atMost(count: number, fields: readonly string[]): readonly string[] {
 	return fields;
 }
 
-function parseExponent(text = "", max: number = limits.LARGEST_TRANSFORM_EXPONENT): number {
+function parseExponent(text = "", max: number = limits.MAX_TRANSFORM_EXPONENT): number {
 	if (!/^\d{1,15}$/.test(text)) throw new Refusal(text ? `"${text}" is not an exponent` : "it has no exponent");
 	const exponent = Number(text);
 	if (exponent > max) throw new Refusal(`exponents above ${max} are too large for this kind of work`);
@@ -233,8 +233,8 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 /** Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so they are capped if too large, and dropped if unusable. */
 function parseBoundsPrefix(text: string): Bounds | undefined {
 	const find = (name: string): number => parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
-	const bounds = { b1: Math.min(find("B1"), limits.LARGEST_B1), b2: Math.min(find("B2"), limits.LARGEST_B2) };
-	return limits.refusalOfBounds(bounds) === undefined ? bounds : undefined;
+	const bounds = { b1: Math.min(find("B1"), limits.MAX_B1), b2: Math.min(find("B2"), limits.MAX_B2) };
+	return limits.problemWithBounds(bounds) === undefined ? bounds : undefined;
 }
 
 /** Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the hints off the front. */

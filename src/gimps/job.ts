@@ -13,7 +13,7 @@ import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 const MIN_B1 = 100;
 
 export interface JobDependencies {
-	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "begun">;
+	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that the PRP test of this exponent makes, if any. */
@@ -70,7 +70,7 @@ export function nameOf({ keyword, exponent }: Assignment): string {
 
 async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void> {
 	const { exponent, kind } = assignment;
-	const hasSaveFile = (): boolean => job.engine.begun(exponent).includes(kind);
+	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
 	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind);
 	// If the test has begun, the search for factors is already done.
 	if (!hasSaveFile() && (await findFactor(job, assignment))) return;

@@ -5,7 +5,7 @@ import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
 import type { Certificate, FactorResult, ProofSummary, ProofVerdict, ResidueResult, TestKind, TestResult } from "../engine/engine.ts";
 import { VERSION } from "../platform/version.ts";
-import { type ResultRecord, saysPrime } from "../search/record.ts";
+import { type ResultRecord, claimsPrime } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
 
 export interface GimpsResultOptions {
@@ -133,7 +133,7 @@ export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOpti
 	const { kind, res64, shift, isByProof } = record;
 	const isPrp = kind === "PRP";
 	return {
-		status: saysPrime(record) ? "P" : "C",
+		status: claimsPrime(record) ? "P" : "C",
 		exponent,
 		worktype: isPrp ? "PRP-3" : "LL",
 		// Set if the node did not run this test, but verified another node's proof.

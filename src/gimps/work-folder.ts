@@ -94,7 +94,7 @@ export class WorkFolder {
 			removeTemporaryFiles(folder, dataDir);
 			this.#reserve.refill();
 			checkWritable(folder, dataDir);
-			logUnsupportedWork({ folder, dataDir, say: log });
+			logUnsupportedWork({ folder, dataDir, log });
 		});
 	}
 
@@ -161,8 +161,9 @@ export class WorkFolder {
 	async importPrime95Test(exponent: number, kind: TestKind): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
 		const results = readText(this.#paths.results);
-		const hasEnded = (shift: number): boolean => new RegExp(`"exponent":\\s*${exponent},.*"shift-count":\\s*${shift}\\b`).test(results);
-		await this.#reserve.retryWhileFull(() => importUnfinishedTest({ folder, dataDir, say: log }, { exponent, kind, hasEnded }));
+		const hasResultWithShift = (shift: number): boolean =>
+			new RegExp(`"exponent":\\s*${exponent},.*"shift-count":\\s*${shift}\\b`).test(results);
+		await this.#reserve.retryWhileFull(() => importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }));
 	}
 
 	/** Makes all changes that a recording describes. It can be repeated after any failure, because it skips the steps that are done. */

@@ -319,13 +319,13 @@ export interface ClusterNode {
 	readonly last_words?: string;
 }
 
-export const DELAY_MAX_MS = 1_000;
+export const MAX_DELAY_MS = 1_000;
 
 export interface ClusterControl {
 	state(): ClusterState;
 	/** Returns the function that unsubscribes. */
 	onChange(listener: () => void): () => void;
-	/** Delays every message by this time, from 0 to DELAY_MAX_MS. */
+	/** Delays every message by this time, from 0 to MAX_DELAY_MS. */
 	delay(ms: number): void;
 	pause(): void;
 	resume(): void;
@@ -340,7 +340,7 @@ export interface ClusterControl {
 }
 
 /** The commands for a cluster and their arguments, as in POST /cluster/cut/5001/5002. */
-export const CLUSTER_ORDERS = {
+export const CLUSTER_COMMANDS = {
 	delay: ["MS"],
 	pause: [],
 	step: [],

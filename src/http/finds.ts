@@ -8,7 +8,7 @@ import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "./schema.ts";
 
 /** How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field names are fixed. Times are Unix seconds. */
 export interface Find {
-	/** RUMOUR for a test broadcast. */
+	/** TEST_BROADCAST_EXPONENT for a test broadcast. */
 	readonly exponent: number;
 	/** The finder, or the node that started the test broadcast. */
 	readonly finder: number;
@@ -36,7 +36,7 @@ export interface Hop {
 }
 
 /** A test broadcast is a PRIME message with this exponent. It has no other effect, since every node knows 2^2 - 1 from the start. */
-export const RUMOUR = 2;
+export const TEST_BROADCAST_EXPONENT = 2;
 
 /** Applies separately to each result of kindOf(), so that a flood of one kind cannot displace another kind. */
 const MAX_RECORDS_PER_KIND = 50;
@@ -45,7 +45,7 @@ const MAX_MESSAGES = 256;
 
 /** Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID. */
 export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "finder" | "msg_id">): string {
-	return exponent === RUMOUR ? `${finder}:${msg_id}` : String(exponent);
+	return exponent === TEST_BROADCAST_EXPONENT ? `${finder}:${msg_id}` : String(exponent);
 }
 
 /** All reports about one prime or test broadcast. */
@@ -70,7 +70,7 @@ export class Finds {
 	/** Adds a node's report to its earlier ones. Returns the key of the record, or null if the report contained nothing new. */
 	add(node: number, report: Partial<SeenFind> & { readonly exponent: number }): string | null {
 		const { exponent, finder = null, agreed = null, tested = false, messages = [] } = report;
-		const key = exponent === RUMOUR ? messages.map(announcementKey)[0] : String(exponent);
+		const key = exponent === TEST_BROADCAST_EXPONENT ? messages.map(announcementKey)[0] : String(exponent);
 		if (key === undefined) return null;
 		const record: FindRecord = this.#records.get(key) ?? { exponent, reports: new Map(), revision: 0 };
 		const before: SeenFind = record.reports.get(node) ?? { exponent, finder: null, agreed: null, tested: false, messages: [] };
@@ -97,7 +97,7 @@ export class Finds {
 		return [...this.#records].flatMap(([key, record]) => {
 			const report = record.reports.get(node);
 			if (report === undefined || record.revision <= revision) return [];
-			return record.exponent === RUMOUR ? { ...report, rumour: key } : report;
+			return record.exponent === TEST_BROADCAST_EXPONENT ? { ...report, rumour: key } : report;
 		});
 	}
 
@@ -118,7 +118,7 @@ export class Finds {
 	get(key: string | number): Find | null {
 		const record = this.#records.get(String(key));
 		if (record === undefined) return null;
-		return record.exponent === RUMOUR ? mergeRumour(record, String(key)) : mergePrime(record);
+		return record.exponent === TEST_BROADCAST_EXPONENT ? mergeRumour(record, String(key)) : mergePrime(record);
 	}
 
 	/** Returns all accepted primes and test broadcasts, oldest first. */
@@ -135,7 +135,7 @@ export class Finds {
 
 /** A claim is a prime that was announced, but that no node has accepted yet. */
 function kindOf({ exponent, reports }: FindRecord): "rumour" | "prime" | "claim" {
-	if (exponent === RUMOUR) return "rumour";
+	if (exponent === TEST_BROADCAST_EXPONENT) return "rumour";
 	return [...reports.values()].some(({ agreed }) => agreed !== null) ? "prime" : "claim";
 }
 

@@ -6,7 +6,7 @@ import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
 import { readFile } from "../platform/retrying-files.ts";
 import type { NodeState, SeenFinds } from "./contract.ts";
-import { type Find, Finds, readFind, readSeenFind, RUMOUR } from "./finds.ts";
+import { type Find, Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
 import { fieldsOf, listOf } from "./schema.ts";
 
@@ -153,7 +153,7 @@ export class History {
 	async #save(): Promise<void> {
 		if (this.#file === undefined || !this.#isDirty) return;
 		this.#isDirty = false;
-		const primes = this.#finds.list().filter(({ exponent }) => exponent !== RUMOUR);
+		const primes = this.#finds.list().filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
 		const lines = primes.map((find) => `${JSON.stringify(find)}\n`);
 		// The history is not essential. If the disk is full, we try again after the next poll.
 		await writeAtomically(this.#file, lines).catch(() => {

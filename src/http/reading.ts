@@ -98,7 +98,7 @@ export function longTest({ search: { testing } }: ShownState): TestingState | un
 }
 
 /** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
-export function stageWords({ stage, purpose }: TestingState): string {
+export function stageVerb({ stage, purpose }: TestingState): string {
 	if (stage === "TF" || stage === "P-1" || stage === "P-1 stage 2") return "searches for a factor of";
 	if (stage === "confirmation") return "confirms";
 	return purpose === "search" ? "tests" : "checks";
@@ -106,8 +106,8 @@ export function stageWords({ stage, purpose }: TestingState): string {
 
 export type Message = ReturnType<typeof readMessage>;
 /** A protocol violation by a peer. */
-export type Fault = ReturnType<typeof readFault>;
-export type LogLine = Message | Fault;
+export type Violation = ReturnType<typeof readFault>;
+export type LogLine = Message | Violation;
 
 /** Parses an entry of the message log of the node with the id `node`. */
 export function readLine(raw: unknown, node: number): LogLine {

@@ -9,9 +9,9 @@
 //   /cluster/...                   the state of a cluster, and commands for it
 import type { ServerResponse } from "node:http";
 import { reachableUrl } from "../platform/own-addresses.ts";
-import { CLUSTER_ORDERS, type ClusterControl, DELAY_MAX_MS, isNodeEndpoint, type NodeControl, type NodeView } from "./contract.ts";
+import { CLUSTER_COMMANDS, type ClusterControl, MAX_DELAY_MS, isNodeEndpoint, type NodeControl, type NodeView } from "./contract.ts";
 import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
-import { findKey, RUMOUR } from "./finds.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { History, type HistoryPart } from "./history.ts";
 import { NO_STORE, json, listen, type HttpRequest, type HttpResponse, type HttpServer, type ServerOptions, text } from "./http.ts";
 import { NodeApi, wrongMethodResponse } from "./node-api.ts";
@@ -43,22 +43,22 @@ interface NodeHttpOptions extends HttpOptions {
 }
 
 /** Starts the dashboard of a node in this process. */
-export function startNodeHttp(options: NodeHttpOptions): Promise<RunningHttp> {
+export function startNodeHttp(options: NodeHttpOptions): Promise<Dashboard> {
 	const { view, control, peerUrls = [] } = options;
 	const peers = peerUrls.map((url) => ({ url }));
 	return start(options, (ownUrl) => [{ url: ownUrl, port: view.state().id, api: new NodeApi(view, control) }, ...peers]);
 }
 
 /** Starts a dashboard for nodes in other processes. */
-export function startClusterHttp(options: HttpOptions & { readonly nodes: readonly NodeAddress[] }): Promise<RunningHttp> {
+export function startClusterHttp(options: HttpOptions & { readonly nodes: readonly NodeAddress[] }): Promise<Dashboard> {
 	return start(options, () => options.nodes);
 }
 
 /** Rejects with the system's error, such as EADDRINUSE. */
-async function start(options: HttpOptions, listNodes: (ownUrl: string) => readonly NodeAddress[]): Promise<RunningHttp> {
+async function start(options: HttpOptions, listNodes: (ownUrl: string) => readonly NodeAddress[]): Promise<Dashboard> {
 	// No request can arrive before `dashboard` is assigned, because there is no await in between.
 	const server = await listen(options, async (request) => (await dashboard.answer(request)) ?? notFound(request));
-	const dashboard = new RunningHttp(server, listNodes(server.url), options);
+	const dashboard = new Dashboard(server, listNodes(server.url), options);
 	return dashboard;
 }
 
@@ -66,7 +66,7 @@ function notFound({ method, path }: HttpRequest): HttpResponse {
 	return text(`not found: ${method} /${path.join("/")}; a node's own methods are at /PORT/METHOD, and GET /nodes lists the nodes\n`, 404);
 }
 
-export class RunningHttp {
+export class Dashboard {
 	readonly url: string;
 	/** Lists the latest visitors. The code that opens the page for visitors sets this. */
 	visitors: () => readonly Host[] = () => [];
@@ -106,7 +106,7 @@ export class RunningHttp {
 			case "nodes/finds":
 			case "nodes/rumours": {
 				const wantsRumours = second === "rumours";
-				const finds = this.history.all.finds.filter(({ exponent }) => (exponent === RUMOUR) === wantsRumours);
+				const finds = this.history.all.finds.filter(({ exponent }) => (exponent === TEST_BROADCAST_EXPONENT) === wantsRumours);
 				return json(finds, 200, NO_STORE);
 			}
 			case "visitors":
@@ -155,7 +155,7 @@ export class RunningHttp {
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
 			for (const find of finds) {
-				const isRumour = find.exponent === RUMOUR;
+				const isRumour = find.exponent === TEST_BROADCAST_EXPONENT;
 				stream.send(isRumour ? "rumour" : "find", find, { replaces: `find ${findKey(find)}`, isUrgent: isRumour });
 			}
 			if (pace.length > 0) stream.send("pace", pace);
@@ -199,7 +199,7 @@ async function proxy({ method, query, headers }: HttpRequest, id: number, url: s
 	}
 }
 
-type ClusterCommand = keyof typeof CLUSTER_ORDERS;
+type ClusterCommand = keyof typeof CLUSTER_COMMANDS;
 
 /** The error message for each command that can have no effect. */
 const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) => string>>> = {
@@ -214,14 +214,14 @@ const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) 
 function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl): HttpResponse {
 	const [, name, ...args] = path;
 	if (name === undefined && method !== "POST") return json(cluster.state(), 200, NO_STORE);
-	const command = (Object.keys(CLUSTER_ORDERS) as ClusterCommand[]).find((known) => known === name);
+	const command = (Object.keys(CLUSTER_COMMANDS) as ClusterCommand[]).find((known) => known === name);
 	const areNumbers = args.every((arg) => /^\d{1,16}$/.test(arg));
-	if (method !== "POST" || command === undefined || args.length !== CLUSTER_ORDERS[command].length || !areNumbers) {
-		const usage = Object.entries(CLUSTER_ORDERS).map(([known, parameters]) => `/${[known, ...parameters].join("/")}`);
+	if (method !== "POST" || command === undefined || args.length !== CLUSTER_COMMANDS[command].length || !areNumbers) {
+		const usage = Object.entries(CLUSTER_COMMANDS).map(([known, parameters]) => `/${[known, ...parameters].join("/")}`);
 		return json({ error: `a cluster takes these by POST: ${usage.join(", ")}` }, 404);
 	}
 	const [a = 0, b = 0] = args.map(Number);
-	if (command === "delay" && a > DELAY_MAX_MS) return json({ error: `a message may be delayed by at most ${DELAY_MAX_MS} ms` }, 400);
+	if (command === "delay" && a > MAX_DELAY_MS) return json({ error: `a message may be delayed by at most ${MAX_DELAY_MS} ms` }, 400);
 	if (cluster[command](a, b) === false) return json({ error: NO_EFFECT[command]?.(a, b) }, 409);
 	return json(cluster.state(), 200, NO_STORE);
 }

@@ -25,7 +25,7 @@ export class ConnectionGate {
 		this.#bans.delete(source);
 
 		const { inboundPerSecond } = this.#limits;
-		const bucket = this.#buckets.get(source) ?? new TokenBucket(nowMs, { burst: inboundPerSecond, eachSecond: inboundPerSecond });
+		const bucket = this.#buckets.get(source) ?? new TokenBucket(nowMs, { burst: inboundPerSecond, perSecond: inboundPerSecond });
 		this.#buckets.delete(source);
 		this.#buckets.set(source, bucket);
 		dropOldest(this.#buckets, MAX_RATE_LIMITED_SOURCES);

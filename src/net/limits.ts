@@ -2,7 +2,7 @@
 // 1 MiB of queued data each, but no more than 64 MiB in total.
 
 /** The maximum number of connections, inbound and outbound, including those that are still being set up. */
-export const LINK_LIMIT = 128;
+export const MAX_LINKS = 128;
 
 /** Limits that can be overridden when a transport is created. */
 export const DEFAULT_LIMITS = {
@@ -20,9 +20,9 @@ export const DEFAULT_LIMITS = {
 	dialTimeoutMs: 5_000,
 	/** How long a closing link may take to write its queue: one round trip to anywhere. */
 	flushTimeoutMs: 500,
-	linkLimit: LINK_LIMIT,
+	linkLimit: MAX_LINKS,
 	/** Links reserved for outbound connections (at most half of linkLimit), so that inbound ones cannot cut the node off from the peers that it chooses. */
-	linksKeptForDials: 16,
+	reservedOutboundLinks: 16,
 	/** Inbound links from one address, which a whole household may share. */
 	linksPerSource: 8,
 	/** Inbound links from one IPv4 /24 or IPv6 /48. Even three such networks cannot take all links. */

@@ -3,10 +3,10 @@
 import { lookup } from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type LookupFunction, type Server, Socket } from "node:net";
-import { type Address, formatAddress, mayName, parseAddress, parseHost, type Reach } from "../common/address.ts";
+import { type Address, formatAddress, isAllowedFrom, parseAddress, parseHost, type Reach } from "../common/address.ts";
 import { type ConnectionGate, PendingConnections } from "./admission.ts";
 import { bindingOf, type Direction, secure } from "./handshake.ts";
-import { LINK_LIMIT, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
+import { MAX_LINKS, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
 import type { Connection } from "./link.ts";
 import type { NetworkKey } from "./network-key.ts";
 
@@ -51,7 +51,7 @@ export class Tcp {
 	/** Resolves with the bound address. Rejects with the system's error (EADDRINUSE, EACCES, ENOTFOUND ...). */
 	async listen({ host, port }: Address): Promise<Address> {
 		const server = createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, (socket) => void this.#accept(socket));
-		this.#server = server.listen({ host, port, backlog: LINK_LIMIT });
+		this.#server = server.listen({ host, port, backlog: MAX_LINKS });
 		await once(server, "listening");
 		// The system could not accept a connection, for example without a free file descriptor. The server continues to listen.
 		server.on("error", (error: NodeJS.ErrnoException) => this.#dependencies.refused("", error.code ?? error.message));
@@ -142,7 +142,7 @@ function filteredLookup(learnedFrom: Reach): LookupFunction {
 	return (name, options, callback) =>
 		lookup(name, { ...options, all: true }, (error, found) => {
 			if (error !== null) return callback(error, []);
-			const allowed = found.filter(({ address }) => mayName(learnedFrom, parseHost(address) ?? ""));
+			const allowed = found.filter(({ address }) => isAllowedFrom(learnedFrom, parseHost(address) ?? ""));
 			if (allowed.length > 0) return callback(null, allowed);
 			callback(Object.assign(new Error("the name resolves only to forbidden addresses"), { code: "EFORBIDDEN" }), []);
 		});

@@ -2,7 +2,7 @@
 // and enforces the limits of limits.ts. It does not parse lines, does not know which node is behind a link, and dials only when asked to.
 // Events are never emitted synchronously from a method, except from accept(). No line follows hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, isLoopback, keyIn, type Reach } from "../common/address.ts";
+import { type Address, isLoopback, keyOfAddress, type Reach } from "../common/address.ts";
 import type { Credit, LinkInfo } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
@@ -76,7 +76,7 @@ export class Transport {
 	dial(address: string, learnedFrom: Reach | null = null): void {
 		if (this.#stopping !== undefined) return;
 		const isFull = this.#connectionCount >= this.#limits.linkLimit;
-		if (this.#swarm !== undefined && keyIn(address) !== undefined && !isFull) this.#swarm.dial(address);
+		if (this.#swarm !== undefined && keyOfAddress(address) !== undefined && !isFull) this.#swarm.dial(address);
 		else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
 	}
 
@@ -151,10 +151,10 @@ export class Transport {
 
 	/** The number of links that others may open: those not reserved for or used by our own dials. */
 	get #inboundSlotCount(): number {
-		const { linkLimit, linksKeptForDials } = this.#limits;
+		const { linkLimit, reservedOutboundLinks } = this.#limits;
 		const dialling = this.#tcp.dialCount + (this.#swarm?.dialCount ?? 0);
 		const dialled = dialling + [...this.#links.values()].filter(({ info }) => info.direction === "dialled").length;
-		return linkLimit - Math.max(dialled, Math.min(linksKeptForDials, Math.floor(linkLimit / 2)));
+		return linkLimit - Math.max(dialled, Math.min(reservedOutboundLinks, Math.floor(linkLimit / 2)));
 	}
 
 	/** If all slots are taken, either another link is closed or this connection is refused. */

@@ -3,7 +3,7 @@
 // events.ts lists the inputs and outputs, and driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
-import type { Alone, AloneInput } from "../search/alone.ts";
+import type { SoloSearch, SoloInput } from "../search/alone.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
@@ -12,12 +12,12 @@ import type { Input, Output } from "./events.ts";
 export class Core {
 	readonly node: Node;
 	/** At most one of these is set: the node searches either on its own or together with its peers. */
-	readonly alone: Alone | null;
+	readonly alone: SoloSearch | null;
 	readonly shared: SharedSearch | null;
 	#outputs: Output[] = [];
 
 	/** Without a search, the node only verifies and forwards what others find. create-core.ts builds a core with a search. */
-	constructor(node: Node, search: { readonly alone?: Alone; readonly shared?: SharedSearch } = {}) {
+	constructor(node: Node, search: { readonly alone?: SoloSearch; readonly shared?: SharedSearch } = {}) {
 		this.node = node;
 		this.alone = search.alone ?? null;
 		this.shared = search.shared ?? null;
@@ -40,8 +40,8 @@ export class Core {
 	}
 
 	/** Whether the exponent needs no further test, as far as this node knows. */
-	isSettled(exponent: number): boolean {
-		return this.shared?.evidence.isSettled(exponent) ?? exponent <= (this.alone?.above ?? 0);
+	isResolved(exponent: number): boolean {
+		return this.shared?.evidence.isResolved(exponent) ?? exponent <= (this.alone?.above ?? 0);
 	}
 
 	#dispatch(now: number, input: Input): void {
@@ -89,12 +89,12 @@ export class Core {
 				default:
 					// The search needs to know which primes were announced, to work out who found them.
 					if (output.type === "message-received" && output.message.msg_type === "PRIME")
-						this.shared?.finders.claimed(now, output.message.data);
+						this.shared?.finders.onPrimeClaimed(now, output.message.data);
 					this.#outputs.push(output);
 			}
 	}
 
-	#toSearch(now: number, input: SharedInput | AloneInput): void {
+	#toSearch(now: number, input: SharedInput | SoloInput): void {
 		for (const output of this.shared?.handle(now, input) ?? this.alone?.handle(input) ?? [])
 			switch (output.type) {
 				case "found":

@@ -6,7 +6,7 @@
 //	socket.onmessage = ({ data }) => driver.feed({ type: "received", link: 1, received: parseMessage(data) });
 import type { NodeDependencies, NodeOptions } from "../protocol/events.ts";
 import { Node } from "../protocol/node.ts";
-import { Alone } from "../search/alone.ts";
+import { SoloSearch } from "../search/alone.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { SharedSearchDependencies, SharedSearchOptions } from "../search/shared/events.ts";
 import { SharedSearch } from "../search/shared/shared-search.ts";
@@ -44,7 +44,7 @@ const EMPTY_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten:
 
 export function createCore(options: CoreOptions, dependencies: CoreDependencies): Core {
 	const { search, searchOptions } = options;
-	if (search === "alone") return new Core(new Node({ ...options, key: null }, dependencies), { alone: new Alone(searchOptions) });
+	if (search === "alone") return new Core(new Node({ ...options, key: null }, dependencies), { alone: new SoloSearch(searchOptions) });
 	const shared = new SharedSearch(searchOptions, dependencies);
 	const evidenceFor = (exponent: number, key: string): number => shared.finders.scoreOf(exponent, key);
 	return new Core(new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), { shared });

@@ -7,7 +7,7 @@ import { isSystemError } from "./file-error.ts";
 import { isUnsyncable, open, readFile, rename, renameSync, rm, rmSync, syncFolderSync, writeFileSync } from "./retrying-files.ts";
 
 /** writeAtomically() leaves its temporary file behind if its process is killed. Given the name of such a file, this returns that process's id. */
-export function writerOf(name: string): number | undefined {
+export function writerPidOf(name: string): number | undefined {
 	const [, pid] = /\.(\d+)\.tmp$/.exec(name) ?? [];
 	return pid === undefined ? undefined : Number(pid);
 }

@@ -9,7 +9,7 @@ export function isSystemError(error: unknown): error is Error & { readonly code:
 }
 
 /** Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system refuses it. */
-export async function refusalOf(action: Promise<void> | undefined): Promise<string | undefined> {
+export async function explainIfRefused(action: Promise<void> | undefined): Promise<string | undefined> {
 	try {
 		await action;
 		return undefined;

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
 /** `highest` is exclusive. The range should lie below the ports that the system assigns to outgoing connections. */
-export function dealPorts(rowLength: number, { lowest, highest }: { readonly lowest: number; readonly highest: number }) {
+export function createPortAllocator(rowLength: number, { lowest, highest }: { readonly lowest: number; readonly highest: number }) {
 	const rows = Math.floor((highest - lowest) / rowLength);
 	let next = Math.floor(Math.random() * rows);
 	const reservations: Server[] = [];

@@ -33,6 +33,6 @@ export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents
 }
 
 /** Handles the errors of an output stream. If its reader has gone, as in `gimps-node | head`, the program continues without it. */
-export function unlessNobodyReads(error: NodeJS.ErrnoException): void {
+export function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
 	if (error.code !== "EPIPE" && error.code !== "ERR_STREAM_DESTROYED") throw error;
 }

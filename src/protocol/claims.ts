@@ -3,12 +3,12 @@
 //
 // The list of known Mersenne primes is complete up to the exponent below which GIMPS has tested everything twice, so a claim in that range is refuted at once
 // unless it is on the list. That leaves some 30 true primes to test, however many claims a peer sends.
-import { isKnown, LIST_COMPLETE_TO } from "../search/exponents.ts";
+import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../search/exponents.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";
 import type { Primes } from "./base/primes.ts";
 import type { NodeDependencies } from "./events.ts";
-import { MAX_CLAIMS, UNVERIFIED_CLAIMS_MAX } from "./limits.ts";
+import { MAX_CLAIMS, MAX_UNVERIFIED_CLAIMS } from "./limits.ts";
 
 interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck">, Pick<Rules, "takesPrecedence"> {
 	readonly primes: Pick<Primes, "isVerified" | "largest" | "testedUpTo">;
@@ -85,7 +85,7 @@ export class Claims {
 		return [...this.#byExponent.values()]
 			.filter(({ state }) => state === "unverified")
 			.map(({ message }) => message)
-			.slice(-UNVERIFIED_CLAIMS_MAX);
+			.slice(-MAX_UNVERIFIED_CLAIMS);
 	}
 
 	/** A prime below the largest one that this node has tested would change nothing. */
@@ -96,9 +96,9 @@ export class Claims {
 
 	/** Returns the verdict according to the list of known primes, or null if the exponent should be tested. */
 	#lookUp(exponent: number): Verdict | null {
-		if (exponent <= LIST_COMPLETE_TO && !isKnown(exponent)) return "composite";
+		if (exponent <= KNOWN_LIST_COMPLETE_TO && !isKnownMersenne(exponent)) return "composite";
 		if (this.#dependencies.secondsPerCheck(exponent) > 0) return null;
-		return isKnown(exponent) ? "known" : "unverified";
+		return isKnownMersenne(exponent) ? "known" : "unverified";
 	}
 
 	#dropOldestInactive(): void {

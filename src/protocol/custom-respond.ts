@@ -14,7 +14,7 @@ interface CustomRespondDependencies extends Pick<Dependencies, "refutes">, Pick<
 	readonly perform: (output: Output) => void;
 }
 
-export function respondBy(respond: Respond, message: Message, dependencies: CustomRespondDependencies): void {
+export function runCustomRespond(respond: Respond, message: Message, dependencies: CustomRespondDependencies): void {
 	const { id, base, refutes, toBase, perform } = dependencies;
 	const { peers, primes } = base;
 	const duplicate = base.hasSeen(message);

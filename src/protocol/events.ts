@@ -19,7 +19,7 @@ export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	/** How many links the node opens to learned addresses; default: DIALLED_LINKS. */
 	readonly links?: number;
 	/** The minimum and maximum number of links over the DHT; default: DHT_LINKS. */
-	readonly dhtLinks?: { readonly least: number; readonly most: number };
+	readonly dhtLinks?: { readonly min: number; readonly max: number };
 }
 
 export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {

@@ -4,7 +4,7 @@ import type { Rate } from "../common/token-bucket.ts";
 import { PRIME_TTL } from "./base/limits.ts";
 
 /** A larger ttl in a received PRIME is treated as this one. A ttl of 64 would spread the originator's address through the whole network. */
-export const FORWARDED_TTL_MAX = PRIME_TTL + 1;
+export const MAX_FORWARDED_TTL = PRIME_TTL + 1;
 
 /** The messages of the protocol are nested less deeply, and deeper JSON only serves to break parsers. */
 export const MAX_JSON_DEPTH = 16;
@@ -22,39 +22,39 @@ export const MAX_INTRODUCTIONS = 16;
 /** How many links this node opens to learned addresses. With those that others open it has 16 on average, which reach a thousand nodes in three hops. */
 export const DIALLED_LINKS = 8;
 /** The minimum and maximum of links over the DHT (distributed hash table). Even six random links per node would keep a million nodes connected. */
-export const DHT_LINKS = { least: 8, most: 16 } as const;
+export const DHT_LINKS = { min: 8, max: 16 } as const;
 /** The same for a metered connection (--quiet): just enough to survive the loss of one link. */
-export const QUIET_DHT_LINKS = { least: 2, most: 3 } as const;
+export const QUIET_DHT_LINKS = { min: 2, max: 3 } as const;
 
 /** Signed PRIMEs that may wait for verification. Each takes a tenth of a millisecond, outside the event loop. */
 export const MAX_PENDING_SIGNATURES = 256;
 
 /** The rate of test broadcasts that users can start at one node. */
-export const TEST_BROADCAST_RATE: Rate = { burst: 4, eachSecond: 2 };
+export const TEST_BROADCAST_RATE: Rate = { burst: 4, perSecond: 2 };
 
 // Rate limits for each link
 
 /** New PRIMEs: far above what an honest network needs. */
-export const PRIME_RATE: Rate = { burst: 1_000, eachSecond: 100 };
+export const PRIME_RATE: Rate = { burst: 1_000, perSecond: 100 };
 /** PRIMEs that this node forwards: below PRIME_RATE, so that a flood cannot use up what the receiver accepts. */
-export const FORWARD_RATE: Rate = { burst: 800, eachSecond: 80 };
+export const FORWARD_RATE: Rate = { burst: 800, perSecond: 80 };
 /** A node forwards leases (announcements of who tests what) once a second. A LEASE costs one signature check for each lease in it. */
-export const LEASE_RATE: Rate = { burst: 100, eachSecond: 5 };
+export const LEASE_RATE: Rate = { burst: 100, perSecond: 5 };
 /** A node announces new results with a HAVE every 2 s, more often near the end of a search, and in a burst when a link opens. */
-export const HAVE_RATE: Rate = { burst: 200, eachSecond: 5 };
+export const HAVE_RATE: Rate = { burst: 200, perSecond: 5 };
 /** A WANT requests results, which have to be read from disk. */
-export const WANT_RATE: Rate = { burst: 100, eachSecond: 50 };
+export const WANT_RATE: Rate = { burst: 100, perSecond: 50 };
 /** A PIECE requests or carries a part of a proof file, one part at a time. 50 parts are a megabyte. */
-export const PIECE_RATE: Rate = { burst: 100, eachSecond: 50 };
+export const PIECE_RATE: Rate = { burst: 100, perSecond: 50 };
 /** An honest peer sends KEY and PROOF only once each, and they cost a signature or its verification. */
-export const IDENTITY_RATE: Rate = { burst: 2, eachSecond: 0.1 };
+export const IDENTITY_RATE: Rate = { burst: 2, perSecond: 0.1 };
 
 /** How many claims (primes that peers announced and this node has not verified) are remembered. */
 export const MAX_CLAIMS = 1_024;
 /** How many undecidable claims are shown to users. */
-export const UNVERIFIED_CLAIMS_MAX = 64;
+export const MAX_UNVERIFIED_CLAIMS = 64;
 /** A claim whose test would take longer than this is looked up in the list of known primes instead. */
-export const LONGEST_CHECK_SECONDS = 60;
+export const MAX_CHECK_SECONDS = 60;
 
 /** A host with this many penalty points for protocol violations is banned for an hour. Points are halved every 10 minutes. */
 export const BAN_POINTS = 100;

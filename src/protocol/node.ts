@@ -14,7 +14,7 @@ import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Ve
 import type { Message } from "./base/messages.ts";
 import { BaseNode } from "./base/node.ts";
 import { Claims } from "./claims.ts";
-import { respondBy } from "./custom-respond.ts";
+import { runCustomRespond } from "./custom-respond.ts";
 import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
 import { Keys } from "./keys.ts";
 import { TEST_BROADCAST_RATE } from "./limits.ts";
@@ -87,7 +87,7 @@ export class Node {
 			case "dial-failed":
 				return this.links.onDialFailed(now, input.address, input.reason);
 			case "addresses-found":
-				return this.links.addressBook.found(now, input.addresses, input.isBack);
+				return this.links.addressBook.addDhtNodes(now, input.addresses, input.isBack);
 			case "closed":
 				return this.links.onClosed(now, this.links.get(input.link), input.reason);
 			case "found":
@@ -202,7 +202,7 @@ export class Node {
 			// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only the user's function may accept primes.
 			const perform = (output: BaseOutput): void =>
 				output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
-			respondBy(respond, message, { id: this.#options.id, base: this.base, refutes, ...this.#keys.rules, toBase, perform });
+			runCustomRespond(respond, message, { id: this.#options.id, base: this.base, refutes, ...this.#keys.rules, toBase, perform });
 		}
 		this.#replyLink = null;
 		this.#decideClaims(now);
@@ -273,10 +273,10 @@ export class Node {
 			const { peer } = output.facts;
 			this.#keys.peerKeys.delete(peer);
 			this.#outbox.introductions.delete(peer);
-			this.links.close(now, this.links.to(peer), "stale");
+			this.links.close(now, this.links.linkTo(peer), "stale");
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
 			// The link that delivered this news is less likely to be closed when there are too many.
-			const forwarder = this.links.to(output.facts.forwarder);
+			const forwarder = this.links.linkTo(output.facts.forwarder);
 			if (forwarder !== undefined) this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
 		}
 	}
@@ -290,7 +290,7 @@ export class Node {
 		this.#toBase(now, { type: "verdict", claim: claim.message, verdict });
 		const { msg_originator, msg_forwarder } = claim.first;
 		if (verdict === "composite" && msg_originator === msg_forwarder)
-			this.links.penalise(now, this.links.to(msg_originator), { code: "false-claim", exponent });
+			this.links.penalise(now, this.links.linkTo(msg_originator), { code: "false-claim", exponent });
 	}
 
 	/** Decides every claim that the list of known primes can decide, and requests the next test unless one is running. */

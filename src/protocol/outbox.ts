@@ -3,11 +3,11 @@
 // It also introduces peers to each other. In the base protocol a node learns of another only by receiving a PRIME that the other originated, and new primes
 // are rare. So this node stores one PRIME from each peer and replays these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
 import type { SharedPayload } from "../search/payloads.ts";
-import { CATCH_UP_EVERY_MS } from "./base/limits.ts";
+import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { NodeOptions, NodeOutput, Recipient } from "./events.ts";
-import { FORWARDED_TTL_MAX, FORWARD_RATE, MAX_INTRODUCTIONS } from "./limits.ts";
+import { MAX_FORWARDED_TTL, FORWARD_RATE, MAX_INTRODUCTIONS } from "./limits.ts";
 import type { Links } from "./links/links.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { type AnyMessage, isSigned, type PrimeMessage, type SharedMessage, splitForVersion1, unsigned } from "./messages/kinds.ts";
@@ -19,7 +19,7 @@ interface OutboxDependencies {
 }
 
 /** A peer counts as new for this long after its link opened. */
-const NEW_PEER_MS = 2 * CATCH_UP_EVERY_MS;
+const NEW_PEER_MS = 2 * CATCH_UP_INTERVAL_MS;
 
 export class Outbox {
 	readonly #options: NodeOptions;
@@ -52,7 +52,7 @@ export class Outbox {
 		const links = to.flatMap((id) => this.#linkFor(now, id, message, replyLink) ?? []);
 		const { id, primeTtl } = this.#options;
 		// Cap the ttl of other nodes' messages. The limit is 1 lower here because the base protocol has already decremented the ttl.
-		const ttl = message.msg_originator === id ? message.ttl : Math.min(message.ttl, Math.max(primeTtl, FORWARDED_TTL_MAX) - 1);
+		const ttl = message.msg_originator === id ? message.ttl : Math.min(message.ttl, Math.max(primeTtl, MAX_FORWARDED_TTL) - 1);
 		this.#sendPrime(links, ttl === message.ttl ? message : { ...message, ttl });
 	}
 
@@ -78,7 +78,7 @@ export class Outbox {
 
 	/** Returns the link to use for this message, or undefined if there is none or the forwarding rate is exceeded. Notes the time if it is a PING. */
 	#linkFor(now: number, peer: number, message: Message, replyLink: PeerLink | null): PeerLink | undefined {
-		const link = replyLink?.peer === peer ? replyLink : this.#dependencies.links.to(peer);
+		const link = replyLink?.peer === peer ? replyLink : this.#dependencies.links.linkTo(peer);
 		if (link?.isOpen !== true) return undefined;
 		if (message.msg_type === "PING") link.pingedAt = now;
 		return message.msg_originator === this.#options.id || link.takeToken(now, "forward", FORWARD_RATE) ? link : undefined;
@@ -116,10 +116,10 @@ export class Outbox {
 	/** Introduces new peers to each other. If two connected at the same time, neither had an introduction here when the other was greeted. */
 	introduceNewPeers(now: number): void {
 		const { base, links } = this.#dependencies;
-		const newPeers = base.peers.linked().filter((id) => now - (links.to(id)?.openedAt ?? 0) < NEW_PEER_MS);
+		const newPeers = base.peers.linked().filter((id) => now - (links.linkTo(id)?.openedAt ?? 0) < NEW_PEER_MS);
 		for (const peer of newPeers)
 			for (const message of this.#introductionsFor(peer))
-				if (newPeers.includes(message.msg_originator)) this.#replay(links.to(peer)!, message);
+				if (newPeers.includes(message.msg_originator)) this.#replay(links.linkTo(peer)!, message);
 	}
 
 	/** The introductions of the other connected peers, except those that this peer forwarded itself. */

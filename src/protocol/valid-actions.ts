@@ -10,32 +10,32 @@ import { parseMessage } from "./messages/parse.ts";
 const READ_ONLY = /read.?only|not extensible/i;
 
 /** Calls the function with a frozen copy of the message, and returns validated copies of its actions. Throws if the function does, or an action is invalid. */
-export function actionsOf(respond: Respond, state: State, message: Message): readonly Action[] {
+export function callRespond(respond: Respond, state: State, message: Message): readonly Action[] {
 	const actions: unknown = respond(state, Object.freeze({ ...message }));
 	if (actions instanceof Promise) throw new Error("it returns a promise: it must not be async");
-	if (!Array.isArray(actions)) throw new Error(`it returns ${shown(actions)}, not a list of actions`);
+	if (!Array.isArray(actions)) throw new Error(`it returns ${formatValue(actions)}, not a list of actions`);
 	return actions.map((action: unknown) => parseAction(action, message));
 }
 
 /** Adds advice to the message of an error that the function threw, if the error came from modifying the frozen message. */
-export function explained(reason: string): string {
+export function explainError(reason: string): string {
 	return READ_ONLY.test(reason) ? `${reason}: a message cannot be changed; send a changed copy, such as { ...message, ttl: 1 }` : reason;
 }
 
 /** Formats any value for an error message. */
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
 	return attempt(() => JSON.stringify(value), undefined) ?? String(value);
 }
 
 function parseAction(action: unknown, message: Message): Action {
-	if (typeof action !== "object" || action === null || !("do" in action)) throw new Error(`${shown(action)} is not an action`);
+	if (typeof action !== "object" || action === null || !("do" in action)) throw new Error(`${formatValue(action)} is not an action`);
 	const fields: Readonly<Record<string, unknown>> = { ...action };
 	const isPrime = message.msg_type === "PRIME";
 	switch (fields["do"]) {
 		case "hear": {
 			const peer = fields["peer"];
 			if (peer !== message.msg_forwarder && !(isPrime && peer === message.msg_originator))
-				throw new Error(`${shown(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`);
+				throw new Error(`${formatValue(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`);
 			return { do: "hear", peer };
 		}
 		case "remember":
@@ -43,23 +43,24 @@ function parseAction(action: unknown, message: Message): Action {
 		case "send": {
 			const to = fields["to"];
 			if (!Array.isArray(to) || !to.every((peer) => Number.isSafeInteger(peer)))
-				throw new Error(`${shown(action)}: "to" must be a list of node ids`);
+				throw new Error(`${formatValue(action)}: "to" must be a list of node ids`);
 			return { do: "send", to: [...new Set<number>(to)], message: parseMessageToSend(fields["message"]) };
 		}
 		case "believe": {
 			const { exponent, sender } = fields;
-			if (!isPrime) throw new Error(`${shown(action)}: only a PRIME announces a prime`);
-			if (!isCount(exponent) || exponent < 2 || !isCount(sender)) throw new Error(`${shown(action)}: exponent and sender must be numbers`);
+			if (!isPrime) throw new Error(`${formatValue(action)}: only a PRIME announces a prime`);
+			if (!isCount(exponent) || exponent < 2 || !isCount(sender))
+				throw new Error(`${formatValue(action)}: exponent and sender must be numbers`);
 			return { do: "believe", exponent, sender };
 		}
 		default:
-			throw new Error(`${shown(action)}: there is no such action`);
+			throw new Error(`${formatValue(action)}: there is no such action`);
 	}
 }
 
 function parseMessageToSend(message: unknown): Message {
-	const parsed = parseMessage(shown(message));
-	if (parsed.kind === "fault") throw new Error(`${shown(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
+	const parsed = parseMessage(formatValue(message));
+	if (parsed.kind === "fault") throw new Error(`${formatValue(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
 	if (parsed.kind === "message" && BASE_READERS.has(parsed.message.msg_type)) return parsed.message as Message;
-	throw new Error(`${shown(message)} is not a PING, PONG or PRIME`);
+	throw new Error(`${formatValue(message)} is not a PING, PONG or PRIME`);
 }

@@ -1,23 +1,23 @@
 // The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes that do not share work use it for
 // everything; the shared search uses it for the exponents that are too small to share. Several exponents are tested at the same time, but a prime is
 // reported only after all smaller exponents are done.
-import { exponentsAbove, LARGEST_EXPONENT } from "./exponents.ts";
-import { saysPrime } from "./record.ts";
+import { candidatesAbove, LARGEST_EXPONENT } from "./exponents.ts";
+import { claimsPrime } from "./record.ts";
 import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } from "./shared/events.ts";
 
-type AloneOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
+type SoloOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
-export type AloneInput =
+export type SoloInput =
 	/** Starts searching above this exponent. Tests of lower exponents are cancelled. */
 	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
-type AloneOutput =
+type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
 	/** The search ended without a prime: a test failed, or no exponent is left. */
 	| { readonly type: "search-ended"; readonly above: number };
 
-export class Alone {
-	readonly #options: AloneOptions;
+export class SoloSearch {
+	readonly #options: SoloOptions;
 	/** Called for each tested exponent, in ascending order. */
 	readonly #onDone: (exponent: number, isPrime: boolean) => void;
 	/** Whether all exponents up to the end of the range are done. */
@@ -27,21 +27,21 @@ export class Alone {
 	#candidates: Iterator<number, undefined> | null = null;
 	/** The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null while the test is running. */
 	readonly #tests = new Map<number, boolean | null>();
-	#outputs: AloneOutput[] = [];
+	#outputs: SoloOutput[] = [];
 
-	constructor(options: AloneOptions, onDone: (exponent: number, isPrime: boolean) => void = () => {}) {
+	constructor(options: SoloOptions, onDone: (exponent: number, isPrime: boolean) => void = () => {}) {
 		this.#options = options;
 		this.#onDone = onDone;
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
 	}
 
 	/** Ignores the inputs that only concern the shared search, so that the caller can treat both kinds of search alike. */
-	handle(input: AloneInput | SharedInput): AloneOutput[] {
+	handle(input: SoloInput | SharedInput): SoloOutput[] {
 		this.#outputs = [];
 		if (input.type === "search" && "above" in input) this.#start(Math.max(input.above, this.#options.from - 1));
 		else if (input.type === "stop-search") this.#stop();
 		else if (input.type === "tested" && this.#tests.has(input.exponent)) {
-			this.#tests.set(input.exponent, saysPrime({ ...input.outcome, exponent: input.exponent }));
+			this.#tests.set(input.exponent, claimsPrime({ ...input.outcome, exponent: input.exponent }));
 			this.#advance();
 		} else if (input.type === "test-failed" && this.#tests.delete(input.exponent)) {
 			// The exponent must not be skipped, so the search cannot continue.
@@ -54,7 +54,7 @@ export class Alone {
 	#start(above: number): void {
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
-		if (this.#tests.size === 0) this.#candidates = exponentsAbove(above);
+		if (this.#tests.size === 0) this.#candidates = candidatesAbove(above);
 		this.above = above;
 		this.#advance();
 	}

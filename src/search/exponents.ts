@@ -12,19 +12,19 @@ const WHEEL = 8 * 3 * 5 * 7 * 11 * 13;
 const FIRST_PRIMES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
 
 /** The exponents above the given one that pass the quick check, in order. */
-export function* exponentsAbove(exponent: number): Generator<number> {
+export function* candidatesAbove(exponent: number): Generator<number> {
 	if (exponent < 2) yield 2;
 	for (let candidate = exponent < 3 ? 3 : exponent + 1 + (exponent % 2); candidate <= LARGEST_EXPONENT; candidate += 2)
-		if (!refutes(candidate)) yield candidate;
+		if (!failsQuickCheck(candidate)) yield candidate;
 }
 
 /** The quick check. True if the exponent is not prime or 2^exponent - 1 has a small factor, so that no test is needed. */
-export function refutes(exponent: number): boolean {
+export function failsQuickCheck(exponent: number): boolean {
 	return !isPrime(exponent) || hasSmallFactor(exponent);
 }
 
 /** The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and eight times as long at twice that exponent. */
-export function isMersenne(exponent: number): boolean {
+export function passesLucasLehmer(exponent: number): boolean {
 	const number = (1n << BigInt(exponent)) - 1n;
 	let s = 4n;
 	for (let step = 2; step < exponent; step++) s = (s * s - 2n) % number;
@@ -141,8 +141,8 @@ const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 ]);
 
 /** GIMPS has tested every exponent up to this Mersenne prime at least twice, so the list is complete up to here. */
-export const LIST_COMPLETE_TO = 74_207_281;
+export const KNOWN_LIST_COMPLETE_TO = 74_207_281;
 
-export function isKnown(exponent: number): boolean {
+export function isKnownMersenne(exponent: number): boolean {
 	return KNOWN_EXPONENTS.has(exponent);
 }

@@ -46,7 +46,7 @@ export const MAX_FINDERS = MAX_RECORD_FIELDS - 2;
 const MAX_FACTOR_DIGITS = 100;
 
 /** Whether the record claims that 2^exponent - 1 is prime. */
-export function saysPrime(record: ResultRecord): boolean {
+export function claimsPrime(record: ResultRecord): boolean {
 	return record.kind !== "factor" && isResidueOfPrime(record.kind, record.res64);
 }
 
@@ -82,7 +82,7 @@ export interface PackedRecord {
 /** The length of a row in a table of packed records: the number of a key, the exponent, and the four fields of PackedRecord. */
 export const PACKED_NUMBERS = 6;
 
-export function packed(record: ResultRecord): PackedRecord {
+export function packRecord(record: ResultRecord): PackedRecord {
 	if (record.kind === "factor") return { kind: FACTOR, high: 0, low: 0, shift: 0 };
 	const { kind, res64, shift } = record;
 	const high = Number.parseInt(res64.slice(0, 8), 16);

@@ -25,7 +25,7 @@ export class Clock {
 		heap[index] = event;
 	}
 
-	in(delayMs: number, run: () => void): void {
+	after(delayMs: number, run: () => void): void {
 		this.at(this.now + delayMs, run);
 	}
 

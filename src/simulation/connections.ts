@@ -1,10 +1,10 @@
 // Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge. Messages arrive in order after a random delay, and are lost only
 // if the connection is. A dial can be refused or time out, and either direction between two hosts can be cut. The tests' simulator adds further failures.
-import type { Chance } from "./random.ts";
+import type { SeededRandom } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";
 import type { Received } from "../protocol/messages/parse.ts";
-import { DEFAULT_LIMITS, LINK_LIMIT } from "../net/limits.ts";
+import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 
 /** A host of the simulated network. */
 export interface Host {
@@ -50,18 +50,18 @@ const RETRANSMIT_MS = 300;
 
 export class Connections {
 	protected readonly clock: Clock;
-	protected readonly chance: Chance;
+	protected readonly chance: SeededRandom;
 	/** By link number. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
 	/** The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are retransmitted until the direction works again. */
 	readonly silent = new Set<string>();
-	mostDelayMs = 20;
+	maxDelayMs = 20;
 	/** Whether nodes see accepted connections as local. */
 	readonly loopback: boolean;
 	#nextLink = 1;
 
-	constructor(clock: Clock, chance: Chance, loopback: boolean) {
+	constructor(clock: Clock, chance: SeededRandom, loopback: boolean) {
 		this.clock = clock;
 		this.chance = chance;
 		this.loopback = loopback;
@@ -79,14 +79,14 @@ export class Connections {
 		const { incarnation } = from;
 		const [host = "", port] = address.split(":");
 		const to = this.hostAt(Number(port));
-		const delayMs = this.chance.between(0.1, this.mostDelayMs);
+		const delayMs = this.chance.between(0.1, this.maxDelayMs);
 		const notifyDialler = (afterMs: number, callback: () => void): void =>
-			this.clock.in(afterMs, () => {
+			this.clock.after(afterMs, () => {
 				if (from.isUp && from.incarnation === incarnation) callback();
 			});
 		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from)))
 			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
-		if (to === undefined || !to.isUp || to.openLinks >= LINK_LIMIT)
+		if (to === undefined || !to.isUp || to.openLinks >= MAX_LINKS)
 			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
 		const diallerEnd = this.#createEnd(from, true, delayMs);
 		const listenerEnd = this.#createEnd(to, false, delayMs);
@@ -94,7 +94,7 @@ export class Connections {
 		listenerEnd.other = diallerEnd;
 		const { loopback } = this;
 		const diallerHost = loopback ? "127.0.0.1" : `node${from.port}`;
-		this.clock.in(delayMs, () => {
+		this.clock.after(delayMs, () => {
 			if (!listenerEnd.isAlive) return;
 			listenerEnd.open = true;
 			const remoteAddress = `${diallerHost}:${40_000 + listenerEnd.link}`;
@@ -125,7 +125,7 @@ export class Connections {
 	}
 
 	#reportClosed(end: End, afterMs: number, reason: string): void {
-		this.clock.in(afterMs, () => {
+		this.clock.after(afterMs, () => {
 			if (end.isAlive) end.host.closed(end.link, reason);
 		});
 	}

@@ -11,10 +11,10 @@ import type { PeerLink } from "../protocol/links/peer-link.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
 import { Node } from "../protocol/node.ts";
-import { isKnown, refutes } from "../search/exponents.ts";
+import { isKnownMersenne, failsQuickCheck } from "../search/exponents.ts";
 import { Clock, Timer } from "./clock.ts";
 import { type Host, Connections } from "./connections.ts";
-import { Chance } from "./random.ts";
+import { SeededRandom } from "./random.ts";
 
 /** A node caps the ttl of forwarded messages at that of its own PRIMEs. This value is high enough that the cap has no effect. */
 const SIMULATED_TTL = 63;
@@ -25,10 +25,10 @@ interface SimulationOptions {
 	/** The id of node 0, which is its port; the others follow. */
 	readonly firstPort: number;
 	/** Each connection gets a random latency up to this. */
-	readonly mostDelayMs: number;
+	readonly maxDelayMs: number;
 	readonly seed: number;
 	/** Called for every message that a node sends or receives. */
-	readonly onPassed: (event: ObservedMessage) => void;
+	readonly onMessage: (event: ObservedMessage) => void;
 	/** A user's function that handles the messages at every node, in place of the built-in one. */
 	readonly respond?: Respond | undefined;
 }
@@ -44,30 +44,30 @@ interface ObservedMessage {
 
 export class Simulation {
 	readonly clock = new Clock();
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 	readonly nodes: readonly SimulatedNode[];
 
-	constructor({ peers, firstPort, mostDelayMs, seed, onPassed, respond }: SimulationOptions) {
-		this.chance = new Chance(seed);
+	constructor({ peers, firstPort, maxDelayMs, seed, onMessage, respond }: SimulationOptions) {
+		this.chance = new SeededRandom(seed);
 		this.connections = new Connections(this.clock, this.chance, true);
-		this.connections.mostDelayMs = mostDelayMs;
+		this.connections.maxDelayMs = maxDelayMs;
 		this.nodes = peers.map((configured, index) => {
 			const addresses = configured.map((peer) => `127.0.0.1:${firstPort + peer}`);
 			const options = { id: firstPort + index, peers: addresses, links: configured.length, primeTtl: SIMULATED_TTL, firstMessageId: 1 };
-			return new SimulatedNode(options, { clock: this.clock, chance: this.chance, connections: this.connections, onPassed, respond });
+			return new SimulatedNode(options, { clock: this.clock, chance: this.chance, connections: this.connections, onMessage, respond });
 		});
 		for (const node of this.nodes) node.start();
 	}
 
 	/** Advances the virtual time. */
-	pass(ms: number): void {
+	advance(ms: number): void {
 		this.clock.runUntil(this.clock.now + ms);
 	}
 }
 
 interface SimulatedNodeDependencies
-	extends Pick<Simulation, "clock" | "chance" | "connections">, Pick<SimulationOptions, "onPassed" | "respond"> {}
+	extends Pick<Simulation, "clock" | "chance" | "connections">, Pick<SimulationOptions, "onMessage" | "respond"> {}
 
 export class SimulatedNode implements Host {
 	readonly port: number;
@@ -79,7 +79,7 @@ export class SimulatedNode implements Host {
 
 	constructor(
 		options: Pick<NodeOptions, "id" | "peers" | "links" | "primeTtl" | "firstMessageId">,
-		{ clock, chance, connections, onPassed, respond }: SimulatedNodeDependencies,
+		{ clock, chance, connections, onMessage, respond }: SimulatedNodeDependencies,
 	) {
 		const port = options.id;
 		this.port = port;
@@ -88,7 +88,14 @@ export class SimulatedNode implements Host {
 		// secondsPerCheck is above 0, so that the node emits "check" for each claim, which is answered from the list below.
 		this.#node = new Node(
 			{ key: null, advertise: null, timing: TIMING, searches: false, ...options },
-			{ random: chance.next, refutes, secondsPerCheck: () => 1, challenge: () => "", sign: () => "", ...(respond && { respond }) },
+			{
+				random: chance.next,
+				refutes: failsQuickCheck,
+				secondsPerCheck: () => 1,
+				challenge: () => "",
+				sign: () => "",
+				...(respond && { respond }),
+			},
 		);
 		const timer = new Timer(clock);
 		const ignore = (): void => {};
@@ -96,12 +103,12 @@ export class SimulatedNode implements Host {
 			clock: {
 				now: () => clock.now,
 				setTimer: (time, wake) => timer.set(time, wake),
-				after: (forMs, call) => clock.in(forMs, call),
+				after: (forMs, call) => clock.after(forMs, call),
 			},
 			connections: {
 				send: ({ to, message }) => {
 					for (const { link, peer } of to) {
-						onPassed({ node: port, peer, message, received: null });
+						onMessage({ node: port, peer, message, received: null });
 						connections.send(link, { kind: "message", message });
 					}
 				},
@@ -116,15 +123,15 @@ export class SimulatedNode implements Host {
 				test: ignore,
 				cancel: ignore,
 				check: ({ exponent }) => {
-					const verdict = isKnown(exponent) ? "prime" : "composite";
-					clock.in(0, () => this.feed({ type: "verdict", exponent, verdict, outcome: null }));
+					const verdict = isKnownMersenne(exponent) ? "prime" : "composite";
+					clock.after(0, () => this.feed({ type: "verdict", exponent, verdict, outcome: null }));
 				},
 			},
 			observer: {
 				performed: (output) => {
 					if (output.type !== "message-received") return;
 					const { message, duplicate } = output;
-					onPassed({ node: port, peer: message.msg_forwarder, message, received: duplicate ? "duplicate" : "new" });
+					onMessage({ node: port, peer: message.msg_forwarder, message, received: duplicate ? "duplicate" : "new" });
 				},
 				write: ignore,
 			},

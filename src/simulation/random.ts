@@ -1,6 +1,6 @@
 // A seeded random number generator for simulations: the same seed gives the same sequence on every machine.
 
-export class Chance {
+export class SeededRandom {
 	#state: number;
 
 	constructor(seed: number) {
@@ -21,7 +21,7 @@ export class Chance {
 	}
 
 	/** An integer from min to max, both included. */
-	whole(min: number, max: number): number {
+	integer(min: number, max: number): number {
 		return Math.floor(this.between(min, max + 1));
 	}
 

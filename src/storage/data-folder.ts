@@ -5,24 +5,24 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import { LedgerError } from "./ledger.ts";
+import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, openSqlite } from "./sqlite.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
-/** Creates the folder and its parents if they are missing. Throws LedgerError if it cannot be used. */
+/** Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used. */
 export function makeFolder(folder: string): void {
 	try {
 		mkdirSync(folder, { recursive: true });
 		accessSync(folder, constants.W_OK | constants.X_OK);
 	} catch (error) {
-		throw new LedgerError("unusable", `cannot use the data folder: ${explainFileError(error, folder, true)}`);
+		throw new StorageError("unusable", `cannot use the data folder: ${explainFileError(error, folder, true)}`);
 	}
 }
 
 export type FolderLock = ReturnType<typeof lockFolder>;
 
-/** Creates the folder if it is missing, and locks it until release() is called or the process ends. Throws LedgerError if another process holds the lock. */
+/** Creates the folder if it is missing, and locks it until release() is called or the process ends. Throws StorageError if another process holds the lock. */
 export function lockFolder(folder: string): { readonly release: () => void } {
 	makeFolder(folder);
 	const pidFile = join(folder, "lock.pid");
@@ -35,9 +35,9 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		if (database?.isOpen) database.close();
-		if (isBusy(error)) throw new LedgerError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
+		if (isBusy(error)) throw new StorageError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
 		const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
-		throw new LedgerError("unusable", `cannot lock the data folder: ${reason}`);
+		throw new StorageError("unusable", `cannot lock the data folder: ${reason}`);
 	}
 	const release = (): void => {
 		process.off("exit", release);

@@ -4,8 +4,8 @@ import { statSync } from "node:fs";
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
 import { databasePath, markDamaged, openDatabase } from "./database.ts";
-import { LedgerError, type LedgerErrorCode } from "./ledger.ts";
-import { toLedgerError } from "./sqlite.ts";
+import { StorageError, type StorageErrorCode } from "./types.ts";
+import { toStorageError } from "./sqlite.ts";
 import { type RowChange, Store } from "./store.ts";
 
 export type Request =
@@ -17,7 +17,7 @@ export type Request =
 /** The first reply reports the opening of the database. After that there is one reply for each request. */
 export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
-	| { readonly type: "error"; readonly code: LedgerErrorCode; readonly message: string };
+	| { readonly type: "error"; readonly code: StorageErrorCode; readonly message: string };
 
 /** A write that was committed without an fsync gets one after this time. */
 const SYNC_DELAY_MS = 1_000;
@@ -56,7 +56,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		try {
 			// Writing to a deleted file would succeed, but the data could never be read again.
 			if (currentInode() !== openedInode)
-				throw new LedgerError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
+				throw new StorageError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
 			store.write(changes);
 		} catch (error) {
 			reply = handleError(folder, error);
@@ -100,7 +100,7 @@ const success = (value: unknown): Reply => ({ type: "done", value });
 
 /** If the error shows damage, marks the database for replacement at the next start. Returns the reply for the daemon. Rethrows bugs. */
 function handleError(folder: string, error: unknown): Reply {
-	const { code, message } = toLedgerError(error, databasePath(folder));
+	const { code, message } = toStorageError(error, databasePath(folder));
 	if (code === "damaged") markDamaged(folder, message);
 	return { type: "error", code, message };
 }

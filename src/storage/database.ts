@@ -10,11 +10,11 @@ import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { hasIdentity, readPublicKey } from "./identity.ts";
-import { LedgerError, type StoredState } from "./ledger.ts";
+import { StorageError, type StoredState } from "./types.ts";
 import { salvage } from "./salvage.ts";
 import { hasExpectedTables, isEmpty, migrate, NOTES, readSmallTables, type Row, SCHEMA_VERSION, versionOf } from "./schema.ts";
 import { hashText } from "./signatures.ts";
-import { openSqlite, query, rowByRow, toLedgerError } from "./sqlite.ts";
+import { openSqlite, query, rowByRow, toStorageError } from "./sqlite.ts";
 import { isBatchOf, Store } from "./store.ts";
 
 /** How long to wait for another writer, which can only be a user with SQLite's own tools. */
@@ -37,7 +37,7 @@ export function databasePath(folder: string): string {
 	return join(folder, "ledger.sqlite");
 }
 
-/** The caller must hold the folder's lock. Throws LedgerError or SQLite's errors. */
+/** The caller must hold the folder's lock. Throws StorageError or SQLite's errors. */
 export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
 	// Completes step 2 if an earlier start was killed after it had renamed the damaged file.
@@ -46,7 +46,7 @@ export function openDatabase(folder: string): OpenedDatabase {
 		if (existsSync(path)) assertHealthy(path);
 		return openForWriting(path);
 	} catch (error) {
-		const problem = toLedgerError(error, path);
+		const problem = toStorageError(error, path);
 		if (problem.code !== "damaged") throw problem;
 		const { movedTo, batchCount } = replaceDamaged(path);
 		const salvaged = batchCount === 0 ? "" : ` with the ${batchCount} batches that could be read`;
@@ -60,31 +60,31 @@ export function markDamaged(folder: string, reason: string): void {
 	attempt(() => writeFileSync(`${databasePath(folder)}.is-damaged`, `${reason}\n`), undefined);
 }
 
-/** Throws LedgerError if a later version has written the database, or if it lacks any of our tables or columns. */
+/** Throws StorageError if a later version has written the database, or if it lacks any of our tables or columns. */
 export function openForReading(path: string): DatabaseSync {
 	let database: DatabaseSync | undefined;
 	try {
 		database = openSqlite(path, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
 		const version = versionOf(database);
 		const tooNew = `${path} was made by a later version of this program (${version}, here ${SCHEMA_VERSION}): start that version`;
-		if (version > SCHEMA_VERSION) throw new LedgerError("newer", tooNew);
-		if (!hasExpectedTables(database)) throw new LedgerError("damaged", `${path} is damaged: its tables are not those of this program`);
+		if (version > SCHEMA_VERSION) throw new StorageError("newer", tooNew);
+		if (!hasExpectedTables(database)) throw new StorageError("damaged", `${path} is damaged: its tables are not those of this program`);
 		return database;
 	} catch (error) {
 		database?.close();
-		throw toLedgerError(error, path);
+		throw toStorageError(error, path);
 	}
 }
 
-/** Throws LedgerError if the database is damaged or too new. Opens it read-only, so that it stays as it is. */
+/** Throws StorageError if the database is damaged or too new. Opens it read-only, so that it stays as it is. */
 function assertHealthy(path: string): void {
-	if (existsSync(`${path}.is-damaged`)) throw new LedgerError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
+	if (existsSync(`${path}.is-damaged`)) throw new StorageError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
 	using database = openForReading(path);
 	// The file lost its content in a power cut, or was never written. SQLite would silently start a new database in it.
-	if (isEmpty(database)) throw new LedgerError("damaged", `${path} is damaged: it is empty`);
+	if (isEmpty(database)) throw new StorageError("damaged", `${path} is damaged: it is empty`);
 	if (statSync(path).size > MAX_CHECKED_BYTES) return;
 	const [verdict] = query<[string]>(database, "PRAGMA integrity_check(1)")[0]!;
-	if (verdict !== "ok") throw new LedgerError("damaged", `${path} is damaged: ${verdict.replaceAll("\n", " ")}`);
+	if (verdict !== "ok") throw new StorageError("damaged", `${path} is damaged: ${verdict.replaceAll("\n", " ")}`);
 }
 
 /** Creates the database if it is missing. */
@@ -107,7 +107,7 @@ function openForWriting(path: string): OpenedDatabase {
 	}
 }
 
-/** Step 2. The new database is complete and synced before the first rename. Throws LedgerError if the disk has no room for it. */
+/** Step 2. The new database is complete and synced before the first rename. Throws StorageError if the disk has no room for it. */
 function replaceDamaged(path: string): { readonly movedTo: string; readonly batchCount: number } {
 	const newPath = `${path}.new`;
 	for (const suffix of FILE_SUFFIXES) rmSync(newPath + suffix, { force: true });
@@ -121,7 +121,7 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		store.close();
 		return { movedTo: swapInNewDatabase(path), batchCount };
 	} catch (error) {
-		throw toLedgerError(error, newPath);
+		throw toStorageError(error, newPath);
 	}
 }
 
@@ -137,7 +137,7 @@ function swapInNewDatabase(path: string): string {
 	return movedTo;
 }
 
-/** Reads the small tables and the end of each journal. Throws LedgerError if they are damaged, before the next write overwrites or builds on them. */
+/** Reads the small tables and the end of each journal. Throws StorageError if they are damaged, before the next write overwrites or builds on them. */
 function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
 	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j
@@ -145,10 +145,10 @@ function readState(database: DatabaseSync): StoredState {
 	const journals = Array.from(rowByRow<[string, number, string, number, string | null]>(database, sql), ([key, seq, hash, bytes, text]) => {
 		// The next batch will contain this hash, and a wrong one would make the journal invalid for good.
 		if (text !== null && hashText(text) === hash && isBatchOf(text, key, seq)) return { key, seq, hash, bytes };
-		throw new LedgerError("damaged", `the database is damaged: the last batch of ${key} is lost`);
+		throw new StorageError("damaged", `the database is damaged: the last batch of ${key} is lost`);
 	});
 	const throwDamaged = (table: string): never => {
-		throw new LedgerError("damaged", `the database is damaged: the table ${table} has an entry that is not JSON`);
+		throw new StorageError("damaged", `the database is damaged: the table ${table} has an entry that is not JSON`);
 	};
 	return { ...readSmallTables((table) => query<Row>(database, `SELECT * FROM ${table} ORDER BY 1`), throwDamaged), journals };
 }

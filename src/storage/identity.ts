@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { makeFolder } from "./data-folder.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { LedgerError } from "./ledger.ts";
+import { StorageError } from "./types.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync } from "../platform/retrying-files.ts";
 
@@ -52,7 +52,7 @@ export function hasIdentity(folder: string): boolean {
 	return lstatSync(identityPath(folder), { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Throws LedgerError if the key cannot be read, or a new one cannot be stored. */
+/** Throws StorageError if the key cannot be read, or a new one cannot be stored. */
 export function openIdentity({ folder, whyRetired = () => null, onReport }: IdentityOptions): Identity {
 	makeFolder(folder);
 	const path = identityPath(folder);
@@ -72,7 +72,7 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 	}
 }
 
-/** Never generates a key. Throws LedgerError. */
+/** Never generates a key. Throws StorageError. */
 export function readPublicKey(folder: string): string {
 	try {
 		return readIdentity(identityPath(folder)).publicKey;
@@ -81,8 +81,8 @@ export function readPublicKey(folder: string): string {
 	}
 }
 
-function toKeyError(path: string, error: unknown): LedgerError {
-	return error instanceof LedgerError ? error : new LedgerError("unusable", `cannot use the key: ${explainFileError(error, path)}`);
+function toKeyError(path: string, error: unknown): StorageError {
+	return error instanceof StorageError ? error : new StorageError("unusable", `cannot use the key: ${explainFileError(error, path)}`);
 }
 
 function readIdentity(path: string): Identity {
@@ -93,7 +93,7 @@ function readIdentity(path: string): Identity {
 	if (privateKey === undefined || jwk?.crv !== "Ed25519") {
 		const problem = privateKey === undefined ? "it is damaged" : "it is not an Ed25519 key";
 		const remedy = "restore it from a backup, or move it away to continue with a new key";
-		throw new LedgerError("unusable", `cannot use the key ${path}: ${problem}; ${remedy}`);
+		throw new StorageError("unusable", `cannot use the key ${path}: ${problem}; ${remedy}`);
 	}
 	// In a JSON Web Key, x is the public key and d the private one.
 	return {

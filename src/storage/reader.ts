@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import type { Batch } from "../search/batch.ts";
 import { databasePath, openForReading } from "./database.ts";
-import { LedgerError, type StoredState } from "./ledger.ts";
+import { StorageError, type StoredState } from "./types.ts";
 import { readSmallTables } from "./schema.ts";
-import { query, toLedgerError } from "./sqlite.ts";
+import { query, toStorageError } from "./sqlite.ts";
 import { assertIntact, toBatch } from "./store.ts";
 
 /** Short queries let a running node truncate its write-ahead log in between. */
@@ -21,18 +21,18 @@ export interface BatchRange {
 
 type Row = [id: number, key: string, seq: number, sum: string, sig: string, text: string];
 
-export class LedgerReader {
+export class DatabaseReader {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
 
-	/** Throws LedgerError if the folder contains no database that this version can read. */
+	/** Throws StorageError if the folder contains no database that this version can read. */
 	constructor(folder: string) {
 		this.#path = databasePath(folder);
-		if (!existsSync(this.#path)) throw new LedgerError("unusable", `there is no database in ${folder}`);
+		if (!existsSync(this.#path)) throw new StorageError("unusable", `there is no database in ${folder}`);
 		this.#database = openForReading(this.#path);
 	}
 
-	/** Yields the signed batches of results in the order in which they were stored, including those that are stored meanwhile. Throws LedgerError. */
+	/** Yields the signed batches of results in the order in which they were stored, including those that are stored meanwhile. Throws StorageError. */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
 			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${BATCHES_PER_QUERY}`;
@@ -47,7 +47,7 @@ export class LedgerReader {
 		}
 	}
 
-	/** Reads the other content, such as the primes and the trusted keys. Throws LedgerError. */
+	/** Reads the other content, such as the primes and the trusted keys. Throws StorageError. */
 	values(): Omit<StoredState, "journals"> {
 		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}
@@ -61,7 +61,7 @@ export class LedgerReader {
 		try {
 			return query(this.#database, sql, ...values);
 		} catch (error) {
-			throw toLedgerError(error, this.#path);
+			throw toStorageError(error, this.#path);
 		}
 	}
 }

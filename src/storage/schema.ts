@@ -4,7 +4,7 @@ import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import type { WireRecord } from "../search/record.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
-import type { StoredState, StoredPrime } from "./ledger.ts";
+import type { StoredState, StoredPrime } from "./types.ts";
 import { query } from "./sqlite.ts";
 
 /**

@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { toNamespacedPath } from "node:path";
 import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { explainFileError, obstacleAt } from "../platform/file-error.ts";
-import { LedgerError } from "./ledger.ts";
+import { StorageError } from "./types.ts";
 
 /** Opens a database file. On Windows, SQLite accepts a path of more than 260 characters only with the prefix that toNamespacedPath() adds. */
 export function openSqlite(path: string, options: DatabaseSyncOptions = {}): DatabaseSync {
@@ -48,15 +48,15 @@ export function isSqliteError(error: unknown): boolean {
 	return codeOf(error) !== undefined || isIntegerOverflow(error);
 }
 
-/** Converts damage, or a refusal by the operating system, into a LedgerError. Returns a LedgerError as it is. Rethrows all other errors as bugs. */
-export function toLedgerError(error: unknown, path: string): LedgerError {
-	if (error instanceof LedgerError) return error;
+/** Converts damage, or a refusal by the operating system, into a StorageError. Returns a StorageError as it is. Rethrows all other errors as bugs. */
+export function toStorageError(error: unknown, path: string): StorageError {
+	if (error instanceof StorageError) return error;
 	const code = codeOf(error);
 	const { message } = error as Error;
 	const isOtherFormat = code === ERROR && message.startsWith("unsupported file format");
 	if (DAMAGED.includes(code) || isIntegerOverflow(error) || isOtherFormat)
-		return new LedgerError("damaged", `${path} is damaged: ${message}`);
-	if (REFUSED.includes(code)) return new LedgerError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
+		return new StorageError("damaged", `${path} is damaged: ${message}`);
+	if (REFUSED.includes(code)) return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
 	throw error;
 }
 

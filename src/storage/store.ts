@@ -6,8 +6,8 @@ import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } f
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts";
 import type { Want } from "../search/payloads.ts";
-import { findersIn, lastExponentOf, packed, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
-import { type Change, LedgerError } from "./ledger.ts";
+import { findersIn, lastExponentOf, packRecord, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
+import { type Change, StorageError } from "./types.ts";
 import { NOTES, SCHEMA_VERSION } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { query, rowByRow } from "./sqlite.ts";
@@ -66,7 +66,7 @@ export class Store {
 		for (const [index, [id, key]] of journals.entries()) this.#journalsAtOpening.set(id, { key, index });
 	}
 
-	/** Writes all changes in one transaction. Throws SQLite's errors, or LedgerError if a batch would leave a gap in its journal. */
+	/** Writes all changes in one transaction. Throws SQLite's errors, or StorageError if a batch would leave a gap in its journal. */
 	write(changes: readonly RowChange[]): void {
 		const isDurable = changes.some((change) => change.durable);
 		this.#database.exec(`PRAGMA synchronous = ${isDurable ? "FULL" : "NORMAL"}; BEGIN IMMEDIATE`);
@@ -96,7 +96,7 @@ export class Store {
 				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE)
 					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
 				const [row] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
-				if (row === undefined) throw new LedgerError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
+				if (row === undefined) throw new StorageError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
 				const [sum, sig, text] = row;
 				assertIntact({ key, seq, sum, sig, text });
 				texts.push({ text, sig });
@@ -122,7 +122,7 @@ export class Store {
 			const batch = toBatch({ text, sig });
 			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...credit, key: journal.index });
 			for (const record of recordsOf(batch)) {
-				const { kind, high, low, shift } = packed(record);
+				const { kind, high, low, shift } = packRecord(record);
 				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
 				count++;
 			}
@@ -159,7 +159,7 @@ export class Store {
 	#addBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
 		const [id, lastSeq] = this.#findOrAddJournal(key);
 		if (seq <= lastSeq) return;
-		if (seq > lastSeq + 1) throw new LedgerError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
+		if (seq > lastSeq + 1) throw new StorageError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
 		const insert = "INSERT INTO pages (journal, seq, low, high, sum, sig, text) VALUES (?, ?, ?, ?, ?, ?, ?)";
 		this.#query(insert, id, seq, low, high, checksum({ text, sig }), sig, text);
 		this.#query("UPDATE journals SET seq = ?, hash = ?, bytes = bytes + ? WHERE id = ?", seq, hash, Buffer.byteLength(text), id);
@@ -212,8 +212,8 @@ export function isBatchOf(text: string, key: string, seq: number): boolean {
 	return text.startsWith(`["gimps-node page","${key}",${seq},`);
 }
 
-/** Throws LedgerError if a row that was read differs from what was written. */
+/** Throws StorageError if a row that was read differs from what was written. */
 export function assertIntact(row: SignedText & { readonly key: string; readonly seq: number; readonly sum: string }): void {
 	if (checksum(row) === row.sum && isBatchOf(row.text, row.key, row.seq)) return;
-	throw new LedgerError("damaged", `the database is damaged: batch ${row.seq} of ${row.key} differs from what was stored`);
+	throw new StorageError("damaged", `the database is damaged: batch ${row.seq} of ${row.key} differs from what was stored`);
 }

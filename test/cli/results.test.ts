@@ -3,34 +3,34 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { Ground } from "../end-to-end/ground.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
 import { JournalMaker } from "../storage/journal-maker.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
-import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
+import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 
-const ground = new Ground();
+const bed = new TestBed();
 const unexpected = (line: string): never => expect.unreachable(line);
 
 describe("gimps-node results", () => {
 	let folder = "";
-	let ledger: Ledger;
+	let ledger: NodeDatabase;
 	let one: JournalMaker;
 	let other: JournalMaker;
 
 	beforeEach(async () => {
-		folder = ground.folder();
+		folder = bed.folder();
 		[one, other] = [new JournalMaker(), new JournalMaker()];
-		ledger = await openLedger({ folder: join(folder, "node-5001"), onReport: unexpected });
+		ledger = await openNodeDatabase({ folder: join(folder, "node-5001"), onReport: unexpected });
 		openIdentity({ folder: join(folder, "node-5001"), onReport: unexpected });
-		await ledger.keep({ standing: { known: [one.key, other.key], wrong: [] } });
+		await ledger.write({ standing: { known: [one.key, other.key], wrong: [] } });
 	});
 	afterEach(async () => {
 		await ledger.close();
-		await ground.close();
+		await bed.close();
 	});
 
 	const results = async (...args: readonly string[]): Promise<DaemonProcess> => {
-		const ran = ground.run(["results", ...args]);
+		const ran = bed.run(["results", ...args]);
 		await ran.ended;
 		return ran;
 	};
@@ -54,7 +54,7 @@ describe("gimps-node results", () => {
 				[10_037, "F", "7654321", 2_000],
 			]),
 		];
-		await ledger.keep({ batches });
+		await ledger.write({ batches });
 		const all = linesOf(await results("--data-dir", folder));
 		expect(all).toMatchObject([
 			{ status: "P", exponent: 9_689, worktype: "LL", res64: "0000000000000000", "shift-count": 5, key: one.key.slice(0, 8) },
@@ -88,7 +88,7 @@ describe("gimps-node results", () => {
 		);
 		const twice = [batches[3]!.batch, { ...batches[3]!.batch, time: 1 }] as const;
 		const standing = { known: [one.key, forked.key], wrong: [rejected.key] };
-		await ledger.keep({ batches, standing, forks: [{ key: forked.key, batches: twice }] });
+		await ledger.write({ batches, standing, forks: [{ key: forked.key, batches: twice }] });
 		const ran = await results("--data-dir", folder);
 		expect(ran.stdout.split("\n").slice(0, -1)).toEqual([
 			expect.stringMatching(/"exponent":9689/),
@@ -115,22 +115,22 @@ describe("gimps-node results", () => {
 			] as const,
 			sig: "-".repeat(86),
 		};
-		await ledger.keep({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
+		await ledger.write({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
 	});
 
 	it("prints one line that explains why there are no results", async () => {
-		await ledger.keep({ batches: [one.batch([[10_007, "F", "1234567"]])] });
+		await ledger.write({ batches: [one.batch([[10_007, "F", "1234567"]])] });
 		const ran = await results("--data-dir", folder, "--to", "3000");
 		expect(ran).toMatchObject({ stdout: "", stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/) });
 		expect((await ran.ended).code).toBe(0);
 	});
 
 	it("ends silently if the reader of its output has gone", async () => {
-		await ledger.keep({ batches: one.batches(200, 100) });
-		const ran = ground.run(["results", "--data-dir", folder]);
+		await ledger.write({ batches: one.batches(200, 100) });
+		const ran = bed.run(["results", "--data-dir", folder]);
 		ran.child.stdout!.destroy();
 		expect(await ran.ended).toEqual({ code: 0, signal: null });
 		expect(ran.stderr).toBe("");

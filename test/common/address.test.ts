@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatAddress, isLoopback, mayName, networkOf, parseAddress, parseHost, sourceOf } from "../../src/common/address.ts";
+import { formatAddress, isLoopback, isAllowedFrom, networkOf, parseAddress, parseHost, sourceOf } from "../../src/common/address.ts";
 
 describe("parseAddress and formatAddress", () => {
 	it.each([
@@ -98,7 +98,7 @@ describe("the host of an address", () => {
 
 	it.each(["127.0.0.1", "127.9.9.9", "::1", "::ffff:127.1.1.1", "localhost", "a.localhost"])("%s is this machine", (text) => {
 		const host = parseHost(text)!;
-		expect([isLoopback(host), mayName("loopback", host)]).toEqual([true, true]);
+		expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([true, true]);
 	});
 
 	it.each([
@@ -116,14 +116,14 @@ describe("the host of an address", () => {
 		"2002::1",
 	])("%s is not accepted from any peer", (text) => {
 		const host = parseHost(text)!;
-		expect([isLoopback(host), mayName("loopback", host)]).toEqual([false, false]);
+		expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([false, false]);
 	});
 
 	it.each(["10.0.0.1", "128.0.0.1", "127::1", "node1", "ff02.example", "fe80.example", "2001:db8::1", "notlocalhost"])(
 		"%s is elsewhere",
 		(text) => {
 			const host = parseHost(text)!;
-			expect([isLoopback(host), mayName("loopback", host)]).toEqual([false, true]);
+			expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([false, true]);
 		},
 	);
 
@@ -179,6 +179,6 @@ describe("the host of an address", () => {
 		["loopback", "2002:7f00:1::", false],
 		["loopback", "::7f00:1", false],
 	] as const)("a peer with a %s address may name the host %s: %s", (peer, host, isAllowed) => {
-		expect(mayName(peer, parseHost(host)!)).toBe(isAllowed);
+		expect(isAllowedFrom(peer, parseHost(host)!)).toBe(isAllowed);
 	});
 });

@@ -81,7 +81,7 @@ it("gives each factor to the search once, except for exponents with a result, an
 	await first.lists.read();
 	void first.lists.watch();
 	await vi.waitFor(() => expect(first.published).toEqual([20_029]));
-	await vi.waitFor(() => expect(new KnownStore(dataDir).publishedBy("A")).toBe(1));
+	await vi.waitFor(() => expect(new KnownStore(dataDir).lastImportPublishedBy("A")).toBe(1));
 	first.lists.stop();
 	await readList(FACTORED);
 	const second = listsOf("A");

@@ -16,7 +16,7 @@ beforeEach(() => {
 	held = [];
 	wire = new LinkConditioner({
 		now: () => clock.now,
-		clock: { after: (forMs, call) => clock.in(forMs, call), hold: (isHeld) => held.push(isHeld) },
+		clock: { after: (forMs, call) => clock.after(forMs, call), hold: (isHeld) => held.push(isHeld) },
 		wake: () => left.push(`woken at ${clock.now}`),
 		send: (to, message) => left.push(`${message.msg_id} to ${to.map(({ peer }) => peer).join()} at ${clock.now}`),
 		hangUp: (link) => left.push(`hung up ${link} at ${clock.now}`),
@@ -33,7 +33,7 @@ function send(id: number, ...peers: number[]): void {
 }
 
 function order(fields: Partial<LinkConditions>): void {
-	wire.take({ type: "conditions", conditions: { ...OPEN, ...fields } });
+	wire.handleCommand({ type: "conditions", conditions: { ...OPEN, ...fields } });
 }
 
 test("messages are sent at once by default", () => {
@@ -93,9 +93,9 @@ describe("a pause", () => {
 		send(1, 2);
 		clock.runUntil(1_000);
 		send(2, 3);
-		wire.take({ type: "step", before: 1_000 });
+		wire.handleCommand({ type: "step", before: 1_000 });
 		expect(left).toEqual(["1 to 2 at 1000"]);
-		wire.take({ type: "step", before: 1_001 });
+		wire.handleCommand({ type: "step", before: 1_001 });
 		expect(left).toEqual(["1 to 2 at 1000", "2 to 3 at 1000"]);
 	});
 });
@@ -103,16 +103,16 @@ describe("a pause", () => {
 test("during a pause the node reports how many messages are held back, and a step runs its timers", () => {
 	const told: number[] = [];
 	wire.onHeld = (count) => told.push(count);
-	wire.take({ type: "turn" });
+	wire.handleCommand({ type: "turn" });
 	send(1, 2);
 	order({ isPaused: true });
 	send(2, 2, 3);
 	send(3, 2);
-	wire.take({ type: "turn" });
+	wire.handleCommand({ type: "turn" });
 	clock.runUntil(1_000);
 	expect(told).toEqual([3]);
 	expect(left).toEqual(["1 to 2 at 0", "woken at 0"]);
-	wire.take({ type: "step", before: 1 });
+	wire.handleCommand({ type: "step", before: 1 });
 	clock.runUntil(2_000);
 	expect(told).toEqual([3, 0]);
 });

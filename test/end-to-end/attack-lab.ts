@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { NodeState } from "../../src/http/contract.ts";
 import { QUICK, CLI, type DaemonProcess } from "./daemon-process.ts";
-import type { Ground } from "./ground.ts";
+import type { TestBed } from "./test-bed.ts";
 import { Asker, NetworkLab } from "./network-lab.ts";
 import { until } from "./until.ts";
 
@@ -16,19 +16,19 @@ const HTTP = 9_001;
 export class AttackLab {
 	readonly #lab: NetworkLab;
 	readonly #hostsFile: string;
-	readonly #ground: Pick<Ground, "folder" | "run">;
+	readonly #bed: Pick<TestBed, "folder" | "run">;
 	readonly #askers = new Map<string, Asker>();
 
 	/** Hosts have the addresses 10.77.0.1 and so on, in this order. */
-	static async open(ground: Pick<Ground, "folder" | "run">, hosts: readonly string[]): Promise<AttackLab> {
-		const hostsFile = join(ground.folder(), "hosts");
-		return new AttackLab(await NetworkLab.open(hosts, hostsFile), hostsFile, ground);
+	static async open(bed: Pick<TestBed, "folder" | "run">, hosts: readonly string[]): Promise<AttackLab> {
+		const hostsFile = join(bed.folder(), "hosts");
+		return new AttackLab(await NetworkLab.open(hosts, hostsFile), hostsFile, bed);
 	}
 
-	private constructor(lab: NetworkLab, hostsFile: string, ground: Pick<Ground, "folder" | "run">) {
+	private constructor(lab: NetworkLab, hostsFile: string, bed: Pick<TestBed, "folder" | "run">) {
 		this.#lab = lab;
 		this.#hostsFile = hostsFile;
-		this.#ground = ground;
+		this.#bed = bed;
 	}
 
 	/** Starts a node with short periods on this host, which all other hosts can reach. */
@@ -41,14 +41,14 @@ export class AttackLab {
 			"--http",
 			`${HTTP}`,
 			"--data-dir",
-			this.#ground.folder(),
+			this.#bed.folder(),
 			"--workers",
 			"0",
 			...QUICK,
 		];
 		const defaults = fixed.flatMap((name, index) => (index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : []));
 		const inside = [...this.#lab.on(host), ...program] as [string, ...string[]];
-		return this.#ground.run([...defaults, ...args], { tied: false, program: inside }).listening();
+		return this.#bed.run([...defaults, ...args], { tied: false, program: inside }).listening();
 	}
 
 	/** Runs a JavaScript program on this host. It reports to the test with say(object). */

@@ -3,18 +3,18 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { AttackLab, PORT } from "./attack-lab.ts";
 import { asText, DEAR, serviceUnder } from "./flood.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { labObstacle } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 const obstacle = labObstacle();
 if (obstacle !== undefined) process.stderr.write(`skipped: attacks on a network of their own, for ${obstacle}\n`);
 
-const ground = new Ground();
+const bed = new TestBed();
 let lab: AttackLab | undefined;
 afterEach(async () => {
 	await lab?.close();
-	await ground.close();
+	await bed.close();
 });
 
 /** Opens as many links as it can from all its addresses, each with the PINGs of a normal node. */
@@ -93,7 +93,7 @@ const MOST_BYTES = 230e6;
 
 describe.skipIf(obstacle !== undefined)("an attack", () => {
 	test("by one network that takes all links does not keep others out", async () => {
-		lab = await AttackLab.open(ground, ["node", "crowd", "visitor"]);
+		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
 		const node = await lab.node("node");
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 20)));
 		await many.until("the crowd holds what it gets", () => Number(many.said.at(-1)?.["opened"]) > 100);
@@ -104,7 +104,7 @@ describe.skipIf(obstacle !== undefined)("an attack", () => {
 	});
 
 	test("by an endless stream of connections does not keep out a peer whose first message is late", async () => {
-		lab = await AttackLab.open(ground, ["node", "crowd", "visitor"]);
+		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
 		await lab.node("node");
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 60)));
 		await many.until("the crowd holds what it gets", () => Number(many.said.at(-1)?.["opened"]) > 200);
@@ -114,7 +114,7 @@ describe.skipIf(obstacle !== undefined)("an attack", () => {
 	});
 
 	test("by announced addresses does not make a node connect to its own services, and does not penalise the named nodes", async () => {
-		lab = await AttackLab.open(ground, ["node", "attacker", "web"]);
+		lab = await AttackLab.open(bed, ["node", "attacker", "web"]);
 		lab.name("elsewhere.example", "127.0.0.1");
 		lab.name("metadata.example", "169.254.169.254");
 		const node = await lab.node("node", ["--log-level", "debug"]);
@@ -146,7 +146,7 @@ describe.skipIf(obstacle !== undefined)("an attack", () => {
 	});
 
 	test("by false claims through honest nodes does not make these ban each other, and does not hide real primes", async () => {
-		lab = await AttackLab.open(ground, ["a", "b", "x", "y", "finder"]);
+		lab = await AttackLab.open(bed, ["a", "b", "x", "y", "finder"]);
 		const calm = ["--workers", "1", "--search", "alone", "--generate-every", "3600", "--stale-after", "10", "--ping-every", "2"];
 		const nodes = [await lab.node("a", calm), await lab.node("b", [...calm, "--id", "5002", "--peers", `10.77.0.1:${PORT}`])];
 		const attackers = [lab.program("x", rumours("10.77.0.1", 50_000, DEAR)), lab.program("y", rumours("10.77.0.2", 51_000, DEAR))];
@@ -160,7 +160,7 @@ describe.skipIf(obstacle !== undefined)("an attack", () => {
 	});
 
 	test.for(FLOODS)("by a flood of %s on a hundred links does not delay the answers for honest peers", async (kind) => {
-		lab = await AttackLab.open(ground, ["node"]);
+		lab = await AttackLab.open(bed, ["node"]);
 		const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5"]);
 		const service = await serviceUnder(lab, node.pid, kind);
 		process.stderr.write(asText(kind, service));

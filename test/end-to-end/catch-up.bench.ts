@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { primesBetween } from "../search/primes.ts";
 import { JournalMaker, residue } from "../storage/journal-maker.ts";
 import { DaemonProcess } from "./daemon-process.ts";
@@ -32,7 +32,7 @@ class Asker {
 		while (this.isOn) {
 			const started = performance.now();
 			const before = this.#peer.received.length;
-			this.#peer.say("PING");
+			this.#peer.send("PING");
 			while (this.isOn && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) await sleep(1);
 			this.latenciesMs.push(performance.now() - started);
 			await sleep(100);
@@ -53,14 +53,14 @@ try {
 	const port = await freePorts(2);
 	const full = join(folder, `node-${port}`);
 	mkdirSync(full);
-	const ledger = await openLedger({ folder: full, onReport: (line) => console.log(line) });
+	const ledger = await openNodeDatabase({ folder: full, onReport: (line) => console.log(line) });
 	const primes = primesBetween(5_000, 17_000_000).slice(0, RECORDS);
 	for (let journal = 0, at = 0; journal < JOURNALS; journal++) {
 		const maker = new JournalMaker();
 		const batches = Array.from({ length: BATCHES / JOURNALS }, () =>
 			maker.batch(primes.slice(at, (at += Number(recordsEach))).map(residue)),
 		);
-		await ledger.keep({ batches }, { durable: false });
+		await ledger.write({ batches }, { durable: false });
 	}
 	await ledger.close();
 	const common = ["--data-dir", folder, "--workers", "0", "--http", "0"];

@@ -1,11 +1,11 @@
 // The base protocol with real processes: four nodes, each with only the address of the one before it. test/simulation tests other orders and failures.
 import { afterAll, expect, test } from "vitest";
-import { Ground, type RunningNode } from "./ground.ts";
+import { TestBed, type RunningNode } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 test("nodes in a chain find each other, and agree on the largest prime and its finder", async () => {
 	const first = await freePorts(4);
@@ -13,7 +13,7 @@ test("nodes in a chain find each other, and agree on the largest prime and its f
 	const nodes: RunningNode[] = [];
 	for (const port of [3, 1, 2, 0].map((index) => ports[index]!)) {
 		const peers = port === first ? [] : ["--peers", String(port - 1)];
-		nodes.push(await ground.node(["--port", String(port), ...peers, "--workers", "1", "--generate-every", "1", "--throttle", "25"]));
+		nodes.push(await bed.node(["--port", String(port), ...peers, "--workers", "1", "--generate-every", "1", "--throttle", "25"]));
 	}
 	// In the base protocol a node becomes known to others than its neighbours only when it finds a prime.
 	const [prime, finder] = await until("all agree", async () => {

@@ -5,8 +5,8 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import type { DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
-import { keptBatches } from "./kept-pages.ts";
+import { TestBed } from "./test-bed.ts";
+import { keptBatches } from "./stored-batches.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
@@ -17,20 +17,20 @@ const library = (existsSync("/usr/lib") ? readdirSync("/usr/lib") : [])
 if (library === undefined)
 	process.stderr.write("skipped: a clock that is set back and forth, for there is no libfaketime here (faketime)\n");
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 describe.skipIf(library === undefined)("a node", () => {
 	test("stays connected and trusted when its clock is set forward and back", async () => {
-		const [port, folder] = [await freePorts(2), ground.folder()];
+		const [port, folder] = [await freePorts(2), bed.folder()];
 		const clock = join(folder, "clock");
 		const set = (offset: string): void => writeFileSync(clock, `${offset}\n`);
 		// A restart can take long on a busy machine. By the node's clock, its peer was silent for a year.
 		const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--stale-after", "120"];
-		const witness = await ground.run(["--port", `${port}`, ...common, "--workers", "0", "--http", "0"]).listening();
+		const witness = await bed.run(["--port", `${port}`, ...common, "--workers", "0", "--http", "0"]).listening();
 		const env = { LD_PRELOAD: library!, FAKETIME_TIMESTAMP_FILE: clock, FAKETIME_NO_CACHE: "1", FAKETIME_DONT_FAKE_MONOTONIC: "1" };
 		const start = (): Promise<DaemonProcess> =>
-			ground.run(["--port", `${port + 1}`, "--peers", `${port}`, ...common, "--workers", "1"], { env }).listening();
+			bed.run(["--port", `${port + 1}`, "--peers", `${port}`, ...common, "--workers", "1"], { env }).listening();
 		set("+0");
 		let node = await start();
 		const key = String((await node.logged("listening"))["key"]);

@@ -8,7 +8,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "./compose-file.ts";
 import { ROOT, type DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { Asker, labObstacle, NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
@@ -68,19 +68,19 @@ const obstacle = labObstacle() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undef
 if (obstacle !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, for ${obstacle}\n`);
 
 describe.skipIf(obstacle !== undefined)("the composed nodes on a network of their own", () => {
-	const ground = new Ground();
+	const bed = new TestBed();
 	let lab: NetworkLab | undefined;
 	afterAll(async () => {
 		await lab?.close();
-		await ground.close();
+		await bed.close();
 	});
 
 	test("agree on a prime, evict a node whose network fails, and reconnect to it afterwards", async () => {
 		// If this is a second try, the daemons of the first are ended here.
 		await lab?.close();
-		const folder = ground.folder();
+		const folder = bed.folder();
 		lab = await NetworkLab.open(names, join(folder, "hosts"));
-		const hosts = names.map((name) => new Host(name, services[name]!, { lab: lab!, ground }));
+		const hosts = names.map((name) => new Host(name, services[name]!, { lab: lab!, bed }));
 		await whole(hosts);
 		for (const host of hosts) expect(host.health(), host.name).toEqual({ status: 0, stderr: "" });
 		// The page of the first node shows all of them.
@@ -119,9 +119,9 @@ class Host {
 	readonly #http: string;
 
 	/** Starts a service as described in the file, but with this clone instead of the image, and with a folder as its volume. */
-	constructor(name: string, service: Service, { lab, ground }: { readonly lab: NetworkLab; readonly ground: Ground }) {
+	constructor(name: string, service: Service, { lab, bed }: { readonly lab: NetworkLab; readonly bed: TestBed }) {
 		const target = service.volumes[0]!.split(":")[1]!;
-		const data = ground.folder();
+		const data = bed.folder();
 		const here = (text: string): string => (text === target ? data : text);
 		const command = commandOf(service).map(here);
 		const environment = Object.entries({ ...image.environment, ...service.environment }).map(([key, text]) => [key, here(text)]);
@@ -130,7 +130,7 @@ class Host {
 		this.id = Number(command[command.indexOf("--port") + 1]);
 		this.#http = command[command.indexOf("--http") + 1]!;
 		this.#on = lab.on(name);
-		this.daemon = ground.run(command, { tied: false, env, program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`] });
+		this.daemon = bed.run(command, { tied: false, env, program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`] });
 		this.#asker = new Asker(this.#on);
 		this.#health = service.healthcheck.test.slice(1);
 	}

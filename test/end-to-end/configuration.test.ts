@@ -4,15 +4,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
 import { CLI, ROOT } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
-const ground = new Ground();
+const bed = new TestBed();
 let folder = "";
 beforeAll(() => {
-	folder = ground.folder();
+	folder = bed.folder();
 });
-afterAll(() => ground.close());
+afterAll(() => bed.close());
 
 function configFile(name: string, options: Readonly<Record<string, unknown>>): string {
 	const path = join(folder, name);
@@ -30,7 +30,7 @@ test("the command line has precedence over the environment, then the file, then 
 		GIMPS_NODE_HTTP: "0",
 		GIMPS_NODE_DATA_DIR: folder,
 	};
-	const node = await ground.run(["--port", String(port)], { env }).listening();
+	const node = await bed.run(["--port", String(port)], { env }).listening();
 	const state = await node.state();
 	expect(state).toMatchObject({ port, name: "of the environment", stale_after: 7, id: 70_000, search: { workers: 0 } });
 	expect(Object.keys(state.peers)).toEqual(["5999"]);
@@ -48,17 +48,17 @@ test("--config has precedence over its variable, and the file can contain number
 		workers: "0",
 		peers: [5998, "127.0.0.1:5997"],
 	});
-	const node = await ground.run(["--config", config], { env }).listening();
+	const node = await bed.run(["--config", config], { env }).listening();
 	const state = await node.state();
 	expect(state.name).toBe("of the one file");
 	expect(Object.keys(state.peers)).toEqual(["5997", "5998"]);
 });
 
 test("status prints the state of a node as a table and as JSON", async () => {
-	const node = await ground.node(["--name", "Sophie Germain"]);
+	const node = await bed.node(["--name", "Sophie Germain"]);
 	const http = new URL(node.url).port;
 	// Options can precede the command.
-	const [table, json] = [ground.run(["status", "--http", http]), ground.run(["--http", http, "status", "--json"])];
+	const [table, json] = [bed.run(["status", "--http", http]), bed.run(["--http", http, "status", "--json"])];
 	expect([(await table.ended).code, (await json.ended).code]).toEqual([0, 0]);
 	expect(table.stdout).toMatch(new RegExp(`^node +name .*\\n${node.port} +Sophie Germain +awake +M2 +\\d+ +nothing `));
 	const state: NodeState = JSON.parse(json.stdout);
@@ -78,7 +78,7 @@ const ON_SLOW_DISK = `data:text/javascript,${encodeURIComponent(`
 test("a cluster passes shared options to its nodes, and writes a log file for each", async () => {
 	const port = await freePorts(2);
 	const args = ["cluster", "--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", folder, "--workers", "0"];
-	const cluster = ground.run([...args, "--stale-after", "3"], {
+	const cluster = bed.run([...args, "--stale-after", "3"], {
 		env: { GIMPS_NODE_LOG_LEVEL: "debug", GIMPS_NODE_PING_EVERY: "0.2" },
 		program: [process.execPath, "--import", ON_SLOW_DISK, CLI],
 	});
@@ -100,21 +100,21 @@ test("a cluster passes shared options to its nodes, and writes a log file for ea
 });
 
 test("--help prints examples to stdout", async () => {
-	const help = ground.run(["--help"]);
+	const help = bed.run(["--help"]);
 	expect((await help.ended).code).toBe(0);
 	expect(help.stdout).toContain("gimps-node --port 5002 --peers 5001");
 	expect(help.stderr).toBe("");
 });
 
 test("--version prints the version of this package", async () => {
-	const version = ground.run(["--version"]);
+	const version = bed.run(["--version"]);
 	expect(await version.ended).toEqual({ code: 0, signal: null });
 	expect(version.stdout.trim()).toBe(JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")).version);
 });
 
 test("completion prints a shell script that completes the options of a command", async () => {
-	const script = ground.run(["completion"]);
-	const options = ground.run(["--get-yargs-completions", "gimps-node", "run", "--pe"]);
+	const script = bed.run(["completion"]);
+	const options = bed.run(["--get-yargs-completions", "gimps-node", "run", "--pe"]);
 	expect([(await script.ended).code, script.stderr]).toEqual([0, ""]);
 	expect(script.stdout).toContain("--get-yargs-completions");
 	expect((await options.ended).code).toBe(0);

@@ -4,13 +4,13 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { keptBatches } from "./kept-pages.ts";
+import { keptBatches } from "./stored-batches.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 /** All files in the folder and its subfolders. */
 function files(folder: string): string[] {
@@ -20,12 +20,12 @@ function files(folder: string): string[] {
 
 test("a node with a truncated database and damaged saves keeps its identity and its published results; without its key it does not start", async () => {
 	const port = await freePorts(2);
-	const folder = ground.folder();
+	const folder = bed.folder();
 	// All waits are for signed batches, which are written at fixed times, however many tests run.
 	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
-	await ground.run(["--port", String(port), ...common, "--workers", "0"]).listening();
+	await bed.run(["--port", String(port), ...common, "--workers", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
-	const start = (): DaemonProcess => ground.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
+	const start = (): DaemonProcess => bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
 	const victim = await start().listening();
 	const key = String((await victim.logged("listening"))["key"]);
 	await until("its witness has a page of it", () => keptBatches(witnessFolder, key).length > 0);
@@ -57,14 +57,14 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 
 test("a node without peers that lost its database continues with a new key, and completes its range", { tags: ["long"] }, async () => {
 	const port = await freePorts();
-	const folder = ground.folder();
+	const folder = bed.folder();
 	const own = join(folder, `node-${port}`);
 	const options = ["--port", String(port), "--data-dir", folder, "--workers", "1", "--from", "20000", "--to", "20100", "--exit-when-done"];
-	expect(await ground.run(options).ended).toMatchObject({ code: 0 });
+	expect(await bed.run(options).ended).toMatchObject({ code: 0 });
 	const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
 	const keyFile = readFileSync(join(own, first!), "utf8");
 	for (const name of readdirSync(own).filter((each) => each.startsWith("ledger.sqlite"))) rmSync(join(own, name));
-	const again = ground.run(options);
+	const again = bed.run(options);
 	expect(await again.ended).toMatchObject({ code: 0 });
 	const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
 	expect(after).not.toBe(before);

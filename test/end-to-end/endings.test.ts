@@ -1,13 +1,13 @@
 // How nodes and clusters end: cleanly if they are asked to, with complete log lines, and without remaining processes.
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI, type DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { descendants, HAS_PROC, isAlive } from "./process-tree.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 const COMPUTES = ["--workers", "1"];
 
@@ -22,8 +22,8 @@ function children(of: DaemonProcess): number[] {
 
 /** Starts a cluster of two nodes, and waits until they have found a prime, so that their compute processes are running. */
 async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
-	const args = ["--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", ground.folder()];
-	const started = ground.run(["cluster", ...args, "--generate-every", "0.3", "--throttle", "25", "--nice", "0"], options);
+	const args = ["--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
+	const started = bed.run(["cluster", ...args, "--generate-every", "0.3", "--throttle", "25", "--nice", "0"], options);
 	await until("the dashboard is up", () => {
 		if (started.hasEnded) throw new Error(started.stderr);
 		return started.stderr.includes("dashboard: ");
@@ -34,8 +34,8 @@ async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
 
 describe("a node", () => {
 	test.for(["SIGTERM", "SIGINT", "SIGHUP"] as const)("shuts down cleanly on %s", async (signal) => {
-		const node = await ground.node(COMPUTES, { tied: false });
-		const peer = await ground.peer(node, 44_001);
+		const node = await bed.node(COMPUTES, { tied: false });
+		const peer = await bed.peer(node, 44_001);
 		await node.logged("prime found");
 		const started = children(node);
 		expect(await node.end(signal)).toEqual({ code: 0, signal: null });
@@ -51,9 +51,9 @@ describe("a node", () => {
 		["nohup", 'nohup "$0" "$@"'],
 		["a script that ignores SIGHUP", `trap "" HUP; "$0" "$@" & echo $! >&2; wait`],
 	])("keeps running when its terminal is closed if it was started by %s", async ([, script]) => {
-		const node = await ground.node([], { tied: false, program: ["bash", "-c", script!, process.execPath, CLI] });
+		const node = await bed.node([], { tied: false, program: ["bash", "-c", script!, process.execPath, CLI] });
 		const pid = Number(node.stderr || node.pid);
-		await ground.peer(node, 44_003);
+		await bed.peer(node, 44_003);
 		process.kill(pid, "SIGHUP");
 		const { msg_id: before } = await node.state();
 		await until("it pings on", async () => (await node.state()).msg_id > before + 5);
@@ -62,7 +62,7 @@ describe("a node", () => {
 	});
 
 	test.skipIf(process.platform === "win32")("does not open a debugger on SIGUSR1, and does not end", async () => {
-		const node = await ground.node(COMPUTES, { tied: false });
+		const node = await bed.node(COMPUTES, { tied: false });
 		await node.logged("prime found");
 		for (const pid of [node.pid, ...children(node)]) process.kill(pid, "SIGUSR1");
 		await node.post("sleep");
@@ -72,17 +72,17 @@ describe("a node", () => {
 	});
 
 	test("ends by itself when its range is done, and does not pause after primes before that", async () => {
-		const where = ["--port", String(await freePorts()), "--data-dir", ground.folder()];
+		const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 		// The node is first stopped before it has any result.
-		await (await ground.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
-		const node = ground.run([...where, ...COMPUTES, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
+		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
+		const node = bed.run([...where, ...COMPUTES, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
 		expect(await node.ended).toEqual({ code: 0, signal: null });
 		// With pauses of ten seconds after each of 21 primes the test would exceed its time limit.
 		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
 	});
 
 	test("shuts down cleanly if it is asked to twice", async () => {
-		const node = await ground.node(COMPUTES, { tied: false });
+		const node = await bed.node(COMPUTES, { tied: false });
 		await node.logged("prime found");
 		node.child.kill("SIGINT");
 		expect(await node.end("SIGINT")).toEqual({ code: 0, signal: null });
@@ -90,13 +90,13 @@ describe("a node", () => {
 	});
 
 	test("shuts down cleanly while it is asleep", async () => {
-		const node = await ground.node(COMPUTES, { tied: false });
+		const node = await bed.node(COMPUTES, { tied: false });
 		await node.post("sleep");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 	});
 
 	test.skipIf(!HAS_PROC)("leaves no compute process behind if it is killed", async () => {
-		const node = await ground.node(COMPUTES, { tied: false });
+		const node = await bed.node(COMPUTES, { tied: false });
 		await node.logged("prime found");
 		const started = children(node);
 		await node.end("SIGKILL");
@@ -104,11 +104,11 @@ describe("a node", () => {
 	});
 
 	test("continues if nobody reads its log any more", async () => {
-		const node = await ground.node(["--log-level", "debug"], { tied: false });
+		const node = await bed.node(["--log-level", "debug"], { tied: false });
 		const { url } = node;
 		node.child.stdout!.destroy();
-		const peer = await ground.peer(node, 44_002);
-		for (let count = 0; count < 50; count++) await peer.greet();
+		const peer = await bed.peer(node, 44_002);
+		for (let count = 0; count < 50; count++) await peer.ping();
 		expect((await fetch(`${url}/healthz`)).status).toBe(200);
 		expect(node.hasEnded).toBe(false);
 		node.child.kill("SIGTERM");
@@ -116,7 +116,7 @@ describe("a node", () => {
 	});
 
 	test("ends together with the process that started it with an IPC channel", async () => {
-		const node = await ground.node(COMPUTES);
+		const node = await bed.node(COMPUTES);
 		await node.logged("prime found");
 		const started = children(node);
 		node.child.disconnect();

@@ -3,7 +3,7 @@
 import type { AttackLab, Program } from "./attack-lab.ts";
 import { PORT } from "./attack-lab.ts";
 import { descendants, residentBytes } from "./process-tree.ts";
-import { refutes } from "../../src/search/exponents.ts";
+import { failsQuickCheck } from "../../src/search/exponents.ts";
 import { primesBetween } from "../search/primes.ts";
 
 const KINDS = ["PING", "PONG", "NEWS", "junk", "HAVE", "LEASE", "PRIME", "rude", "drops"] as const;
@@ -11,7 +11,7 @@ export const FLOODS = [...KINDS, "medley", "knocks"] as const;
 export type Flood = (typeof FLOODS)[number];
 
 /** Exponents that the quick check does not refute, and whose tests take long. */
-export const DEAR = primesBetween(100_000, 110_000).filter((exponent) => !refutes(exponent));
+export const DEAR = primesBetween(100_000, 110_000).filter((exponent) => !failsQuickCheck(exponent));
 
 const FLOODING_LINKS = 100;
 /** More than the operating system buffers. */

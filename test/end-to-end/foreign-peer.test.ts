@@ -1,15 +1,15 @@
 // A peer that implements only the base protocol, and what the node reports about it. test/lab/judge/own-daemon.test.ts checks the messages themselves.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Ground, type RunningNode } from "./ground.ts";
+import { TestBed, type RunningNode } from "./test-bed.ts";
 import { PlainPeer } from "./plain-peer.ts";
 
-const ground = new Ground();
+const bed = new TestBed();
 let node: RunningNode;
 
 beforeAll(async () => {
-	node = await ground.node();
+	node = await bed.node();
 });
-afterAll(() => ground.close());
+afterAll(() => bed.close());
 
 const A = 40_001;
 const B = 40_002;
@@ -18,12 +18,12 @@ const STRANGER = 40_009;
 describe("a foreign peer", () => {
 	test("receives only the six fields, and can send unknown fields and types", async () => {
 		const before = node.log.length;
-		const [a, b] = await Promise.all([ground.peer(node, A), ground.peer(node, B)]);
-		const pong = await a.greet();
+		const [a, b] = await Promise.all([bed.peer(node, A), bed.peer(node, B)]);
+		const pong = await a.ping();
 		expect(Object.keys(pong)).toEqual(["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"]);
 		expect(pong).toMatchObject({ msg_type: "PONG", msg_forwarder: node.port, msg_originator: node.port, ttl: 0, data: null });
-		a.say("HELLO", { ttl: 2, data: 99, colour: "blue" });
-		const sent = a.say("PRIME", { msg_id: 41, msg_originator: STRANGER, ttl: 2, data: 17, extra: "is not handed on" });
+		a.send("HELLO", { ttl: 2, data: 99, colour: "blue" });
+		const sent = a.send("PRIME", { msg_id: 41, msg_originator: STRANGER, ttl: 2, data: 17, extra: "is not handed on" });
 		const copy = { msg_type: "PRIME", msg_id: 41, msg_forwarder: node.port, msg_originator: STRANGER, ttl: 1, data: 17 };
 		expect(await b.copyOf(sent)).toEqual(copy);
 		expect(node.log.slice(before).filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
@@ -42,15 +42,15 @@ describe("a foreign peer", () => {
 	});
 
 	test("is not answered while the node is asleep, and appears in the message log", async () => {
-		const peer = await ground.peer(node, 40_003);
+		const peer = await bed.peer(node, 40_003);
 		expect((await node.post("sleep")).status).toBe(200);
 		expect((await node.state()).awake).toBe(false);
 		const before = peer.received.length;
-		peer.say("PING");
+		peer.send("PING");
 		await node.state();
 		expect(peer.received).toHaveLength(before);
 		expect((await node.post("wake_up")).status).toBe(200);
-		await peer.greet();
+		await peer.ping();
 		const entries = (await (await fetch(`${node.url}/message_log`)).json()) as readonly object[];
 		expect(entries).toContainEqual(expect.objectContaining({ msg_type: "PING", msg_originator: 40_003, received: true }));
 		expect(await (await fetch(`${node.url}/metrics`)).text()).toMatch(/^# TYPE \w+ counter$/m);

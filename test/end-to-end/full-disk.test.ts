@@ -4,10 +4,10 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import type { DaemonProcess } from "./daemon-process.ts";
 import { CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { SmallDisk, diskObstacle } from "./small-disk.ts";
 import { until } from "./until.ts";
@@ -19,26 +19,26 @@ const PATIENCE_MS = 100_000;
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
 
 describe.skipIf(obstacle !== undefined)("a disk", () => {
-	const ground = new Ground();
+	const bed = new TestBed();
 	let disk: SmallDisk;
 	let port = 0;
 	let witness: DaemonProcess;
 	let folder = "";
 
 	beforeEach(async () => {
-		folder = ground.folder();
+		folder = bed.folder();
 		mkdirSync(join(folder, "disk"));
 		disk = await SmallDisk.open(join(folder, "disk"), 4_096);
 		port = await freePorts(2);
-		witness = await ground.run(["--port", String(port), "--data-dir", folder, ...COMMON, "--workers", "0"]).listening();
+		witness = await bed.run(["--port", String(port), "--data-dir", folder, ...COMMON, "--workers", "0"]).listening();
 	});
 	afterEach(async () => {
-		await ground.close();
+		await bed.close();
 		await disk.close();
 	});
 
 	const start = (): Promise<DaemonProcess> =>
-		ground
+		bed
 			.run(["--port", String(port + 1), "--peers", String(port), "--data-dir", disk.folder, ...COMMON, "--workers", "1"], {
 				program: [...disk.program, process.execPath, CLI],
 			})
@@ -106,7 +106,7 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 const COMMON = ["--generate-every", "0", "--http", "0", "--from", "20000"];
 
 function batchesIn(folder: string): string[] {
-	const reader = new LedgerReader(folder);
+	const reader = new DatabaseReader(folder);
 	try {
 		return [...reader.batches()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`);
 	} finally {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
 import { type DaemonProcess, CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { homesObstacle, HOSTS, MIDDLE, moveFirstHome, openHomes } from "./homes.ts";
 import { Asker, type NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
@@ -19,15 +19,15 @@ const STALE_AFTER_SECONDS = 4;
 const TIMING = ["--ping-every", "1", "--stale-after", String(STALE_AFTER_SECONDS)];
 const SEARCH = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
 
-const ground = new Ground();
+const bed = new TestBed();
 let lab: NetworkLab | undefined;
 afterEach(async () => {
 	await lab?.close();
-	await ground.close();
+	await bed.close();
 });
 
 function run(host: string, args: readonly string[]): DaemonProcess {
-	return ground.run(args, { tied: false, program: [...lab!.on(host), process.execPath, CLI] });
+	return bed.run(args, { tied: false, program: [...lab!.on(host), process.execPath, CLI] });
 }
 
 async function openDht(): Promise<DaemonProcess> {
@@ -44,11 +44,11 @@ function linked(node: DaemonProcess, address: string): boolean {
 test.skipIf(obstacle !== undefined)(
 	"nodes behind two routers meet by a name, outlive their meeting place, and meet again when one home has another address",
 	async () => {
-		lab = await openHomes(join(ground.folder(), "hosts"), ["cone", "random"]);
+		lab = await openHomes(join(bed.folder(), "hosts"), ["cone", "random"]);
 		const table = await openDht();
 		const joining = ["--join", "lab", "--dht-bootstrap", `${MIDDLE}:49737`, "--http", "8080"];
 		const nodes = HOSTS.map((host) =>
-			run(host, [...joining, ...SEARCH, ...TIMING, "--data-dir", ground.folder(), "--log-format", "json", "--log-level", "debug"]),
+			run(host, [...joining, ...SEARCH, ...TIMING, "--data-dir", bed.folder(), "--log-format", "json", "--log-level", "debug"]),
 		);
 
 		const far = await until("there is a link between the homes", () => nodes.find((node) => linked(node, "10.77.0.2")), PATIENCE_MS);

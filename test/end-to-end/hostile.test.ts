@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Ground, type RunningNode } from "./ground.ts";
+import { TestBed, type RunningNode } from "./test-bed.ts";
 import { PlainPeer } from "./plain-peer.ts";
 import { HAS_PROC, residentBytes } from "./process-tree.ts";
 import { until } from "./until.ts";
@@ -16,18 +16,18 @@ const FLOOD_TURNS = 200;
 const PINGS_EACH = 250;
 const ATTACK_MOST_MS = 3_000;
 
-const ground = new Ground();
+const bed = new TestBed();
 let node: RunningNode;
 let good: PlainPeer;
 
 beforeAll(async () => {
 	// A long timeout, so that a busy machine does not look like an effect of the attack.
-	node = await ground.node(["--ping-every", "0.5", "--stale-after", "10"]);
-	good = await ground.peer(node, GOOD);
-	good.say("PRIME", { data: TRUE_LARGEST });
+	node = await bed.node(["--ping-every", "0.5", "--stale-after", "10"]);
+	good = await bed.peer(node, GOOD);
+	good.send("PRIME", { data: TRUE_LARGEST });
 	await until("17 is the largest", async () => (await node.state()).biggest_prime === TRUE_LARGEST);
 });
-afterAll(() => ground.close());
+afterAll(() => bed.close());
 
 /** Writes as fast as possible until everything is written, the node disconnects, or the time is over. Returns how many chunks it wrote. */
 async function flood(
@@ -168,7 +168,7 @@ test.for(Object.keys(attacks))("a node still answers honest peers during an atta
 	const over = new AbortController();
 	const watch = async (): Promise<void> => {
 		while (!over.signal.aborted) {
-			await good.greet();
+			await good.ping();
 			expect((await fetch(`${node.url}/healthz`)).status).toBe(200);
 			if (HAS_PROC) most = Math.max(most, residentBytes(node.pid));
 		}
@@ -177,7 +177,7 @@ test.for(Object.keys(attacks))("a node still answers honest peers during an atta
 	const [attackers] = await Promise.all([attack, watch()]);
 	for (const { socket } of attackers) socket.destroy();
 
-	await good.greet();
+	await good.ping();
 	const state = await node.state();
 	expect([state.biggest_prime, state.biggest_prime_sender]).toEqual([TRUE_LARGEST, GOOD]);
 	expect(Object.keys(state.peers)).toContain(String(GOOD));
@@ -188,8 +188,8 @@ test.for(Object.keys(attacks))("a node still answers honest peers during an atta
 });
 
 test("after all attacks a new peer can connect, and a true claim is accepted", async () => {
-	const late = await ground.peer(node, 45_003);
-	late.say("PRIME", { data: 19, ttl: 2 });
+	const late = await bed.peer(node, 45_003);
+	late.send("PRIME", { data: 19, ttl: 2 });
 	await until("19 is the largest", async () => (await node.state()).biggest_prime === 19);
 	expect((await node.state()).biggest_prime_sender).toBe(45_003);
 });

@@ -4,9 +4,9 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { keptBatches } from "./kept-pages.ts";
+import { keptBatches } from "./stored-batches.ts";
 import { until } from "./until.ts";
 
 const KILLS = Number(process.env["GIMPS_KILLS"] ?? 3);
@@ -15,19 +15,19 @@ const LONGEST_LIFE_MS = 6_000;
 /** The time in which a batch is announced, requested and sent. */
 const AFTER_BATCH_MS = 400;
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 vi.setConfig({ testTimeout: 240_000 + KILLS * 30_000 });
 
 // The test is not repeated after a failure, because data must never be lost.
 test("a node that is killed again and again keeps its identity and everything that it published", { retry: 0 }, async () => {
 	const port = await freePorts(2);
-	const folder = ground.folder();
+	const folder = bed.folder();
 	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0"];
-	const witness = await ground.run(["--port", String(port), ...common, "--workers", "0", "--http", "0"]).listening();
+	const witness = await bed.run(["--port", String(port), ...common, "--workers", "0", "--http", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
-	const start = async (): Promise<ReturnType<Ground["run"]>> =>
-		ground.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]).listening();
+	const start = async (): Promise<ReturnType<TestBed["run"]>> =>
+		bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]).listening();
 	let victim = await start();
 	const key = String((await victim.logged("listening"))["key"]);
 	for (let kill = 0; kill < KILLS; kill++) {

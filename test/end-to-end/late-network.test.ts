@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { CLI, ROOT } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { labObstacle, NetworkLab } from "./network-lab.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
@@ -16,17 +16,17 @@ const hidden = ["python3", `${ROOT}test/end-to-end/without-netlink.py`, process.
 const isHidden = hasDht && spawnSync(hidden[0], [hidden[1], "true"]).status === 0;
 if (!isHidden) process.stderr.write("skipped: networks that cannot be listed, for there is no hyperdht, python3 or seccomp here\n");
 
-const ground = new Ground();
+const bed = new TestBed();
 let lab: NetworkLab | undefined;
 afterEach(async () => {
 	await lab?.close();
-	await ground.close();
+	await bed.close();
 });
 
 test.skipIf(obstacle !== undefined)("gimps-node dht uses an address that appears later, and the next one after a change", async () => {
-	lab = await NetworkLab.open(["early"], join(ground.folder(), "hosts"));
+	lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 	lab.run("ip -n early address flush dev eth0");
-	const table = ground.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
+	const table = bed.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
 	await until("it waits", () => table.stderr.includes("--dht-bootstrap 127.0.0.1:49737"));
 	for (const address of ["10.77.0.8", "10.77.0.9"]) {
 		lab.run(`ip -n early address flush dev eth0 && ip -n early address add ${address}/24 dev eth0`);
@@ -36,10 +36,10 @@ test.skipIf(obstacle !== undefined)("gimps-node dht uses an address that appears
 
 test.skipIf(!isHidden)("a node that may not list the networks of its machine still finds others", async () => {
 	const port = await freePorts(4);
-	const table = ground.run(["dht", "--port", String(port)], { program: hidden });
+	const table = bed.run(["dht", "--port", String(port)], { program: hidden });
 	await until("the DHT bootstrap node is running", () => table.stderr.includes("DHT bootstrap node on"));
 	const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
-	const [node, other] = await Promise.all([ground.node(joining, { program: hidden }), ground.node(joining)]);
+	const [node, other] = await Promise.all([bed.node(joining, { program: hidden }), bed.node(joining)]);
 	await node.logged("link opened");
 	expect(node.stderr).toMatch(/^this system does not tell [^\n]*\n$/);
 	expect(other.stderr).toBe("");

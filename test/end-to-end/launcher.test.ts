@@ -3,13 +3,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterEach, expect, test } from "vitest";
 import { type DaemonProcess, ROOT } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { descendants, HAS_PROC, isAlive } from "./process-tree.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 /** The Node of this machine's login shell, not that of the test, and the Node that the launcher would use there. */
 const shell = spawnSync(
@@ -36,8 +36,8 @@ const program = [oldNode ?? "", `${ROOT}bin/gimps-node.js`] as const;
 
 async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	const port = String(await freePorts());
-	const args = ["--port", port, "--data-dir", ground.folder(), "--generate-every", "0.3"];
-	const launcher = ground.run(args, { program, tied: false });
+	const args = ["--port", port, "--data-dir", bed.folder(), "--generate-every", "0.3"];
+	const launcher = bed.run(args, { program, tied: false });
 	await launcher.logged("prime found");
 	return { launcher, pids: HAS_PROC ? descendants(launcher.pid) : [] };
 }
@@ -45,7 +45,7 @@ async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 test.skipIf(obstacle !== false)(
 	"an old Node runs the program with the fetched one, and passes on arguments, output and exit code",
 	async () => {
-		const [help, misuse] = [ground.run(["--help"], { program, tied: false }), ground.run(["--prot", "1"], { program, tied: false })];
+		const [help, misuse] = [bed.run(["--help"], { program, tied: false }), bed.run(["--prot", "1"], { program, tied: false })];
 		expect((await help.ended).code).toBe(0);
 		expect(help.stdout).toContain("gimps-node cluster");
 		expect((await misuse.ended).code).toBe(2);

@@ -6,10 +6,10 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
-const ground = new Ground();
+const bed = new TestBed();
 const WRONG_USAGE = 2;
 const FAILED = 1;
 /** In a cluster with --searchers, the ports of the other nodes begin this far above the first port. */
@@ -24,17 +24,17 @@ beforeAll(async () => {
 	busy.listen(0, "127.0.0.1");
 	await once(busy, "listening");
 	busyPort = String((busy.address() as AddressInfo).port);
-	folder = ground.folder();
+	folder = bed.folder();
 	writeFileSync(join(folder, "file"), "");
 	writeFileSync(join(folder, "unknown.json"), '{"prot": 5001}');
 });
 afterAll(async () => {
 	busy.close();
-	await ground.close();
+	await bed.close();
 });
 
 async function expectOneLine(args: readonly string[], code: number, says: RegExp, env: Record<string, string> = {}): Promise<void> {
-	const ended = ground.run(args, { env: { GIMPS_NODE_DATA_DIR: join(folder, "data"), ...env } });
+	const ended = bed.run(args, { env: { GIMPS_NODE_DATA_DIR: join(folder, "data"), ...env } });
 	expect({ ...(await ended.ended), stdout: ended.stdout, stderr: ended.stderr }).toEqual({
 		code,
 		signal: null,
@@ -78,7 +78,7 @@ describe.concurrent("wrong usage", () => {
 	test("of a file in an unknown encoding is reported, and the command continues", async () => {
 		// "\u041c\u043e\u0441\u043a\u0432\u0430" in Windows-1251.
 		writeFileSync(join(folder, "cyrillic.json"), Buffer.from('{"name": "\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0"}', "latin1"));
-		const node = ground.run(["--config", join(folder, "cyrillic.json"), "--port", String(await freePorts()), "--workers", "0"]);
+		const node = bed.run(["--config", join(folder, "cyrillic.json"), "--port", String(await freePorts()), "--workers", "0"]);
 		await node.listening();
 		expect(node.stderr).toMatch(/^[^\n]*cyrillic\.json is not in UTF-8[^\n]*\n$/);
 	});
@@ -87,17 +87,17 @@ describe.concurrent("wrong usage", () => {
 
 	test("by variables of a service called gimps-node is reported once, and the command continues", async () => {
 		const env = { GIMPS_NODE_SERVICE_HOST: "10.96.12.7", GIMPS_NODE_PORT: "tcp://10.96.12.7:5001" };
-		const command = ground.run(["key", join(folder, "service.key")], { env });
+		const command = bed.run(["key", join(folder, "service.key")], { env });
 		expect((await command.ended).code).toBe(0);
 		expect(command.stderr).toMatch(/^[^\n]*GIMPS_NODE_SERVICE_HOST, GIMPS_NODE_PORT[^\n]*\n[^\n]* contains the key: [^\n]*\n$/);
 	});
 
 	test("does not include --pingEvery and --dataDir, which earlier releases accepted", async () => {
 		const data = join(folder, "capitals");
-		const node = ground.run(["--port", busyPort, "--pingEvery=0", "--dataDir", data], {});
+		const node = bed.run(["--port", busyPort, "--pingEvery=0", "--dataDir", data], {});
 		expect((await node.ended).code).toBe(WRONG_USAGE);
 		expect(node.stderr).toMatch(/--ping-every: must be a number of seconds/);
-		const results = ground.run(["results", "--dataDir", data]);
+		const results = bed.run(["results", "--dataDir", data]);
 		expect((await results.ended).code).toBe(FAILED);
 		expect(results.stderr).toContain(join(data, "node-5001"));
 	});
@@ -131,7 +131,7 @@ describe.concurrent("a command that the system refuses", () => {
 
 	test.skipIf(process.platform !== "linux")("a thread, because the address space is limited", async () => {
 		const program = ["bash", "-c", 'ulimit -v 1800000; exec "$0" "$@"', process.execPath, CLI] as const;
-		const node = ground.run(["--port", String(await freePorts()), "--data-dir", ground.folder()], { program });
+		const node = bed.run(["--port", String(await freePorts()), "--data-dir", bed.folder()], { program });
 		expect((await node.ended).code).toBe(FAILED);
 		expect(node.stderr).toMatch(/^gimps-node: a node needs 3 GiB of address space[^\n]*ulimit -v\n$/);
 	});
@@ -139,7 +139,7 @@ describe.concurrent("a command that the system refuses", () => {
 	test.skipIf(process.platform !== "linux")("a key file, without leaving an empty one", async () => {
 		const program = ["bash", "-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, CLI] as const;
 		const file = join(folder, "no-room.key");
-		const command = ground.run(["key", file], { program });
+		const command = bed.run(["key", file], { program });
 		expect((await command.ended).code).toBe(FAILED);
 		expect(command.stderr).toMatch(/EFBIG/);
 		expect(existsSync(file)).toBe(false);
@@ -162,7 +162,7 @@ describe.concurrent("a command that the system refuses", () => {
 		["identity.pem", "folder", /identity\.pem is a folder.*rename the folder/],
 		["", "link", /is a link to \/not\/mounted.*mount its disk/],
 	] as const)("a data folder whose %s is a %s", async ([name, kind, says]) => {
-		const [port, dataDir] = [String(await freePorts()), ground.folder()];
+		const [port, dataDir] = [String(await freePorts()), bed.folder()];
 		const path = join(dataDir, `node-${port}`, name);
 		if (kind === "folder") mkdirSync(path, { recursive: true });
 		else symlinkSync("/not/mounted", join(path));
@@ -178,14 +178,14 @@ describe.concurrent("a command that the system refuses", () => {
 	] as const)("%s of a folder", ([command, says]) => expectOneLine([...command.split(" "), folder], FAILED, says));
 
 	test.for(["worktodo.txt", "results.json.txt", "worktodo.add"])("work in a folder whose %s is a folder", async (name) => {
-		const dir = ground.folder();
+		const dir = bed.folder();
 		if (name !== "worktodo.txt") writeFileSync(join(dir, "worktodo.txt"), "DoubleCheck=4409\n");
 		mkdirSync(join(dir, name));
 		await expectOneLine(["work", "--exit-when-done", "--dir", dir], FAILED, /is a folder where a file is needed.*nothing is lost/);
 	});
 
 	test("a folder of work that cannot be paused", async () => {
-		const dir = ground.folder();
+		const dir = bed.folder();
 		writeFileSync(join(dir, "gimps-data"), "");
 		await expectOneLine(["pause", "--dir", dir], FAILED, new RegExp(join(dir, "gimps-data")));
 	});
@@ -222,7 +222,7 @@ describe.concurrent("a command that the system refuses", () => {
 	// A cluster prints further lines on stderr.
 	test.for(clusters)("a cluster %s", async ([, args, says]) => {
 		// A separate folder, because a single node with the same port is tested at the same time.
-		const ended = ground.run(["cluster", ...(await args())], { env: { GIMPS_NODE_DATA_DIR: join(folder, "clusters") } });
+		const ended = bed.run(["cluster", ...(await args())], { env: { GIMPS_NODE_DATA_DIR: join(folder, "clusters") } });
 		expect([await ended.ended, ended.stdout]).toEqual([{ code: FAILED, signal: null }, ""]);
 		const [last, ...earlier] = ended.stderr.trimEnd().split("\n").toReversed();
 		expect(last).toMatch(says);
@@ -231,7 +231,7 @@ describe.concurrent("a command that the system refuses", () => {
 
 	test("a cluster, with a remedy that works with `npm start`", async () => {
 		const env = { npm_lifecycle_event: "start", npm_package_name: "gimps-node", GIMPS_NODE_DATA_DIR: join(folder, "data") };
-		const ended = ground.run(["cluster", "--nodes", "1", "--base-port", String(await freePorts()), "--http", busyPort], { env });
+		const ended = bed.run(["cluster", "--nodes", "1", "--base-port", String(await freePorts()), "--http", busyPort], { env });
 		expect(await ended.ended).toEqual({ code: FAILED, signal: null });
 		expect(ended.stderr).toContain(`with npm start -- --http ${Number(busyPort) + 1}\n`);
 	});

@@ -1,25 +1,25 @@
 // Nodes on one machine whose ids are not their ports. They find each other without --advertise.
 import { afterAll, test } from "vitest";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 test("find each other, also if one of them is restarted without the addresses of the others", async () => {
 	const [port, home] = [await freePorts(), await freePorts()];
 	const args = ["--id", "3", "--port", String(home)];
 	const [first, second, third] = await Promise.all([
-		ground.node(["--id", "1", "--port", String(port)]),
-		ground.node(["--id", "2", "--peers", String(port)]),
-		ground.node([...args, "--peers", String(port)]),
+		bed.node(["--id", "1", "--port", String(port)]),
+		bed.node(["--id", "2", "--peers", String(port)]),
+		bed.node([...args, "--peers", String(port)]),
 	]);
 	const isLinked = (): Promise<boolean> => second.state().then(({ links }) => links.some(({ peer }) => peer === 3));
 	await until("the second and the third are linked", isLinked);
 	await third.end("SIGKILL");
 	await until("it is missed", async () => !(await isLinked()));
-	await ground.node(args);
+	await bed.node(args);
 	await until("it is linked again", isLinked);
 	await until("the first hears of both", async () => (await first.peers()).join() === "2,3");
 });

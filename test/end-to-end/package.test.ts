@@ -5,17 +5,17 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { ROOT } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 interface Lock {
 	readonly packages: Readonly<Record<string, { readonly dev?: true; readonly version: string; readonly dependencies?: object }>>;
 }
 
-const app = ground.folder();
+const app = bed.folder();
 const obstacle = existsSync(`${ROOT}dist/cli/main.js`) ? (packed() ?? installed()) : "the command line is not built";
 if (obstacle !== undefined) process.stderr.write(`skipped: the package installed elsewhere, for ${obstacle}\n`);
 
@@ -23,8 +23,8 @@ const installedAt = join(app, "node_modules", "gimps-node");
 const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
 
 test.skipIf(obstacle !== undefined)("runs a cluster with its page", async () => {
-	const args = ["cluster", "--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", ground.folder()];
-	const cluster = ground.run(args, { program, tied: false });
+	const args = ["cluster", "--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
+	const cluster = bed.run(args, { program, tied: false });
 	await cluster.logged("prime found");
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
 	const page = await (await fetch(`${url}/`)).text();
@@ -34,7 +34,7 @@ test.skipIf(obstacle !== undefined)("runs a cluster with its page", async () => 
 });
 
 test.skipIf(obstacle !== undefined)("tests an exponent with its kernels", async () => {
-	const command = ground.run(["test", "9689", "--json", "--data-dir", ground.folder()], { program, tied: false });
+	const command = bed.run(["test", "9689", "--json", "--data-dir", bed.folder()], { program, tied: false });
 	expect(await command.ended).toEqual({ code: 0, signal: null });
 	expect(JSON.parse(command.stdout)).toMatchObject({ status: "P", exponent: 9_689 });
 });
@@ -62,8 +62,8 @@ const isOld = Number.parseInt(oldVersion, 10) < 24;
 if (!isOld) process.stderr.write("skipped: the package on an old Node, for a login shell finds none here\n");
 
 test.skipIf(obstacle !== undefined || !isOld)("on an old Node fetches a newer one, and explains what to do if npm cannot", async () => {
-	const env = { npm_config_offline: "true", npm_config_cache: ground.folder() };
-	const command = ground.run([], { program: [oldNode, program[1]], tied: false, env });
+	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
+	const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
 	expect(await command.ended).toEqual({ code: 1, signal: null });
 	expect(command.stderr).toMatch(/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm\n/);
 	expect(command.stderr).toMatch(/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/);

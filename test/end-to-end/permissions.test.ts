@@ -4,7 +4,7 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSy
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
 /** The user id of nobody, because root may read and write everything. */
@@ -22,15 +22,15 @@ function obstacle(): string | undefined {
 const reason = obstacle();
 if (reason !== undefined) process.stderr.write(`skipped: a node without permissions, for ${reason}\n`);
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 describe.skipIf(reason !== undefined)("a node", () => {
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
-		const [port, folder] = [await freePorts(), ground.folder()];
+		const [port, folder] = [await freePorts(), bed.folder()];
 		const home = join(folder, `node-${port}`);
-		const run = (): ReturnType<Ground["run"]> =>
-			ground.run(["--port", `${port}`, "--data-dir", folder, "--workers", "0"], {
+		const run = (): ReturnType<TestBed["run"]> =>
+			bed.run(["--port", `${port}`, "--data-dir", folder, "--workers", "0"], {
 				tied: false,
 				program: [...AS_USER, process.execPath, CLI],
 			});
@@ -59,12 +59,12 @@ test.skipIf(reason !== undefined).each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
 	["saves", "gimps-data", /permission denied.*gimps-data.*sudo chown/],
 ])("work reports before its first test that its %s belong to root, for example after a run with sudo", async (_, owned, told) => {
-	const folder = ground.folder();
+	const folder = bed.folder();
 	writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
 	if (owned === "gimps-data") mkdirSync(join(folder, owned));
 	else writeFileSync(join(folder, owned), "{}\n");
 	for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
-	const work = ground.run(["work", "--exit-when-done", "--dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
+	const work = bed.run(["work", "--exit-when-done", "--dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
 	expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
 	expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(told)]);
 	expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");

@@ -36,12 +36,12 @@ export class PlainPeer {
 		socket.on("error", () => {});
 		socket.pipe(parse()).on("data", (message: Wire) => {
 			this.received.push(message);
-			if (message.msg_type === "PING" && this.answers) this.say("PONG");
+			if (message.msg_type === "PING" && this.answers) this.send("PONG");
 		});
 	}
 
 	/** Sends a message with these fields, and default values for the others. Returns the message. */
-	say(msg_type: string, fields: Partial<Wire> = {}): Wire {
+	send(msg_type: string, fields: Partial<Wire> = {}): Wire {
 		const message = {
 			msg_type,
 			msg_id: this.#messageId++,
@@ -61,9 +61,9 @@ export class PlainPeer {
 	}
 
 	/** Sends a PING, and waits for the PONG. Then the node has read all earlier messages. */
-	async greet(): Promise<Wire> {
+	async ping(): Promise<Wire> {
 		const before = this.received.length;
-		this.say("PING");
+		this.send("PING");
 		return until(`peer ${this.id} gets a PONG`, () => {
 			if (this.socket.destroyed) throw new Error("the connection is closed");
 			return this.received.slice(before).find(({ msg_type }) => msg_type === "PONG");

@@ -5,22 +5,22 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { runGimpsNode } from "../cli/gimps-node.ts";
 import type { DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
 const RANGE = ["--from", "10000", "--to", "10500"] as const;
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 function start(folder: string, port: number, more: readonly string[]): DaemonProcess {
 	const common = ["--data-dir", folder, "--generate-every", "0", "--prove-above", "0", "--kind", "prp", "--double-check", "0"];
-	return ground.run(["--port", String(port), ...common, ...RANGE, ...more]);
+	return bed.run(["--port", String(port), ...common, ...RANGE, ...more]);
 }
 
 test("a proof that another node has checked counts as a second test, and both nodes can send it to others", async () => {
 	const port = await freePorts(2);
-	const folder = ground.folder();
+	const folder = bed.folder();
 	const one = start(folder, port, []);
 	await one.logged("range settled");
 	const two = start(folder, port + 1, ["--peers", String(port), "--exit-when-done"]);

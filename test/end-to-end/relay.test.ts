@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 import { type DaemonProcess, CLI, ROOT } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { homesObstacle, MIDDLE, openHomes } from "./homes.ts";
 import type { NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
@@ -20,15 +20,15 @@ const PATIENCE_MS = 200_000;
 const QUICK = ["--ping-every", "1", "--stale-after", "4", "--log-format", "json", "--log-level", "debug"];
 const BOOTSTRAP = ["--dht-bootstrap", `${MIDDLE}:49737`];
 
-const ground = new Ground();
+const bed = new TestBed();
 let lab: NetworkLab | undefined;
 afterEach(async () => {
 	await lab?.close();
-	await ground.close();
+	await bed.close();
 });
 
 function run(host: string, ...program: readonly string[]): DaemonProcess {
-	return ground.run([], { tied: false, program: [...lab!.on(host), process.execPath, ...program] });
+	return bed.run([], { tied: false, program: [...lab!.on(host), process.execPath, ...program] });
 }
 
 async function openDht(...program: readonly string[]): Promise<DaemonProcess> {
@@ -38,7 +38,7 @@ async function openDht(...program: readonly string[]): Promise<DaemonProcess> {
 }
 
 function startNode(host: string, ...args: readonly string[]): DaemonProcess {
-	return run(host, CLI, ...args, ...BOOTSTRAP, ...QUICK, "--data-dir", ground.folder());
+	return run(host, CLI, ...args, ...BOOTSTRAP, ...QUICK, "--data-dir", bed.folder());
 }
 
 function links(node: DaemonProcess): string[] {
@@ -48,10 +48,10 @@ function links(node: DaemonProcess): string[] {
 test.skipIf(obstacle !== undefined)(
 	"a private network's own meeting place carries their link; they hold the same ledger, and come back when it does",
 	async () => {
-		lab = await openHomes(join(ground.folder(), "hosts"), ["random", "random"]);
+		lab = await openHomes(join(bed.folder(), "hosts"), ["random", "random"]);
 		const meetingPlace = [CLI, "dht", "--host", MIDDLE];
 		const table = await openDht(...meetingPlace);
-		const networkKey = join(ground.folder(), "network.key");
+		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
 		const search = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
 		const nodes = ["anna", "bela"].map((host) => startNode(host, "--join", "lab", "--network-key", networkKey, ...search));
@@ -76,8 +76,8 @@ test.skipIf(obstacle !== undefined)(
 test.skipIf(obstacle !== undefined)(
 	"at a table that carries nothing, as the public one, a node of the network for everybody does it, and counts it",
 	async () => {
-		lab = await openHomes(join(ground.folder(), "hosts"), ["random", "random"]);
-		await openDht(`${ROOT}test/end-to-end/plain-table.ts`, MIDDLE);
+		lab = await openHomes(join(bed.folder(), "hosts"), ["random", "random"]);
+		await openDht(`${ROOT}test/end-to-end/plain-dht.ts`, MIDDLE);
 		const relay = startNode("middle", "--join", "--workers", "0", "--http", "8080");
 		const nodes = ["anna", "bela"].map((host) => startNode(host, "--join", "lab", "--workers", "0"));
 		await until("they are linked", () => nodes.every((node) => links(node).includes("relayed")), PATIENCE_MS);

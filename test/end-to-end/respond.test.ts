@@ -2,13 +2,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 function write(text: string): string {
-	const file = join(ground.folder(), "mine.ts");
+	const file = join(bed.folder(), "mine.ts");
 	writeFileSync(file, text);
 	return file;
 }
@@ -16,7 +16,7 @@ function write(text: string): string {
 test("if the function throws, the message is not answered, and the node continues", async () => {
 	const file = write(`enumerate();\nfunction enumerate(): void {}\nexport default function respond(state: object, message: any) {
 	return message.data.length;\n}\n`);
-	const node = await ground.node(["--respond", file, "--peers", String((await ground.node()).port)]);
+	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
 	expect(await node.logged("respond failed")).toMatchObject({ level: "error", at: `${file}:4`, reason: expect.stringContaining("length") });
 	expect((await node.state()).awake).toBe(true);
 	expect(node.log.filter(({ msg }) => msg === "respond failed").length).toBeLessThanOrEqual(2);
@@ -26,7 +26,7 @@ test("if the function throws, the message is not answered, and the node continue
 test("a saved file is used at once, and one that cannot be loaded changes nothing", async () => {
 	const answers = (id: string): string => `export const respond = (state, message) => {\n\tthrow new Error("${id}");\n};\n`;
 	const file = write(answers("first"));
-	const node = await ground.node(["--respond", file, "--peers", String((await ground.node()).port)]);
+	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
 	await node.logged("respond failed", { reason: "first" });
 	writeFileSync(file, "export const respond = (;\n");
 	await node.logged("respond failed", { at: `${file}:1` });
@@ -40,7 +40,7 @@ test.for([
 	["syntax", "export default function respond() {\n\treturn [;\n}\n", /mine\.ts:2: /],
 	["what Node cannot strip", "\n\nenum Kind { A }\n", /mine\.ts:3: TypeScript enum/],
 ] as const)("%s is reported before the node starts", async ([, text, says]) => {
-	const command = ground.run(["--respond", write(text), "--data-dir", ground.folder()]);
+	const command = bed.run(["--respond", write(text), "--data-dir", bed.folder()]);
 	expect(await command.ended).toEqual({ code: 1, signal: null });
 	expect([command.stdout, command.stderr]).toEqual(["", expect.stringMatching(/^gimps-node: --respond: [^\n]+\n$/)]);
 	expect(command.stderr).toMatch(says);

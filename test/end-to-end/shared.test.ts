@@ -2,17 +2,17 @@
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import { recordsOf } from "../../src/search/batch.ts";
 import type { ResultRecord } from "../../src/search/record.ts";
 import type { DaemonProcess } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 /** Generous, because other tests may run on the same machine. */
 const PATIENCE_MS = 400_000;
@@ -25,7 +25,7 @@ interface Vector {
 }
 
 class Club {
-	readonly folder = ground.folder();
+	readonly folder = bed.folder();
 	readonly #first: number;
 	readonly #range: readonly string[];
 
@@ -38,12 +38,12 @@ class Club {
 		const port = this.#first + index;
 		const peers = index === 0 ? [] : ["--peers", String(port - 1)];
 		const common = ["--data-dir", this.folder, "--workers", "1", "--nice", "0", "--generate-every", "0", "--http", "0"];
-		return ground.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more]);
+		return bed.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more]);
 	}
 
 	/** The signed batches in the database of a node. */
 	batches(index: number): Batch[] {
-		const reader = new LedgerReader(join(this.folder, `node-${this.#first + index}`));
+		const reader = new DatabaseReader(join(this.folder, `node-${this.#first + index}`));
 		try {
 			return [...reader.batches()];
 		} finally {
@@ -62,10 +62,10 @@ function names(batches: readonly Batch[]): string[] {
 
 test("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
 	const port = await freePorts(2);
-	const range = ["--data-dir", ground.folder(), "--from", "9000", "--to", "9300", "--generate-every", "0", "--http", "0"];
+	const range = ["--data-dir", bed.folder(), "--from", "9000", "--to", "9300", "--generate-every", "0", "--http", "0"];
 	const watch = (more: readonly string[] = []): DaemonProcess =>
-		ground.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
-	await ground.run(["--port", String(port), ...range]).logged("range settled");
+		bed.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
+	await bed.run(["--port", String(port), ...range]).logged("range settled");
 	const first = await watch().listening();
 	await until("it knows all", async () => (await first.state()).search.frontier === null);
 	expect((await first.state()).search.settled).toMatchObject({ disputed: 0, tested: expect.toSatisfy((count) => count > 5) });

@@ -3,13 +3,13 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 import { loadDht } from "../../src/net/swarm/dht.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { openDht } from "../../src/net/swarm/dht.ts";
 import { type DaemonProcess, CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { SwarmStranger } from "./swarm-stranger.ts";
 import { until } from "./until.ts";
@@ -27,8 +27,8 @@ const port = await freePorts(4);
 const closeTable = dht === null ? undefined : await openDht({ package: dht, host: "127.0.0.1", port });
 const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 afterAll(() => closeTable?.());
 
 /** Hides the TCP port. Otherwise all nodes on this machine would connect over TCP as soon as they learn the address. */
@@ -43,18 +43,18 @@ test.skipIf(dht === null)(
 	async () => {
 		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "25"];
 		const [folders, ports] = [
-			[ground.folder(), ground.folder(), ground.folder()],
+			[bed.folder(), bed.folder(), bed.folder()],
 			[await freePorts(), await freePorts(), await freePorts()],
 		];
 		const start = (index: number, more: readonly string[]): Promise<DaemonProcess> =>
-			ground.node(["--port", String(ports[index]), "--data-dir", folders[index]!, ...range, ...more]);
+			bed.node(["--port", String(ports[index]), "--data-dir", folders[index]!, ...range, ...more]);
 		const starts = [
 			start(0, []),
 			start(1, [...joining, "--peers", String(ports[0])]),
 			start(2, [...joining, "--advertise", NOBODY_THERE]),
 		] as const;
 		const [plain, both, swarm] = await Promise.all(starts);
-		const base = await ground.peer({ port: ports[1]! }, 7_000);
+		const base = await bed.peer({ port: ports[1]! }, 7_000);
 		await until(
 			"they are linked, each in its way",
 			async () => {
@@ -64,7 +64,7 @@ test.skipIf(dht === null)(
 			PATIENCE_MS,
 		);
 		const pagesOf = (index: number): Set<string> => {
-			const reader = new LedgerReader(join(folders[index]!, `node-${ports[index]}`));
+			const reader = new DatabaseReader(join(folders[index]!, `node-${ports[index]}`));
 			try {
 				return new Set([...reader.batches()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`));
 			} finally {
@@ -101,15 +101,15 @@ test.skipIf(dht === null)(
 test.skipIf(dht === null)(
 	"of a private network's node nobody reads anything without its key, and nobody speaks for another",
 	async () => {
-		const networkKey = join(ground.folder(), "network.key");
+		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
 		const members = [...joining, "--network-key", networkKey];
-		const otherKey = join(ground.folder(), "other.key");
+		const otherKey = join(bed.folder(), "other.key");
 		writeFileSync(otherKey, formatNetworkKey(randomBytes(32)));
-		const [closed, friend, open] = await Promise.all([ground.node(members), ground.node([...members, "--quiet"]), ground.node(joining)]);
+		const [closed, friend, open] = await Promise.all([bed.node(members), bed.node([...members, "--quiet"]), bed.node(joining)]);
 		await until("the two that share a key are linked", async () => (await linksOf(friend)).length === 1, PATIENCE_MS);
 		// This node is started last. When it reports that it found no other node, the others would have reported that as well.
-		const lonely = await ground.node([...joining, "--network-key", otherKey]);
+		const lonely = await bed.node([...joining, "--network-key", otherKey]);
 		const stranger = new SwarmStranger(dht!, port);
 		const forged = { msg_type: "PING", msg_id: 1, msg_forwarder: 7_000, msg_originator: 7_000, ttl: 0, data: null };
 		const line = `${JSON.stringify(forged)}\n`;
@@ -143,7 +143,7 @@ test.skipIf(dht === null)(
 	"whether the table answers where nodes meet is said when it changes",
 	async () => {
 		const later = await freePorts();
-		const node = await ground.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
+		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
 		await node.logged("table unreachable", { join: "lab" });
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
@@ -165,8 +165,8 @@ const WITHOUT_PACKAGE = `data:text/javascript,${encodeURIComponent(`
 
 test("without the optional package a node runs normally, and --join explains what to install", async () => {
 	const program = [process.execPath, "--import", WITHOUT_PACKAGE, CLI] as const;
-	const lonely = ground.run([...joining, "--data-dir", ground.folder(), "--port", String(await freePorts())], { program });
-	const [ended] = await Promise.all([lonely.ended, ground.node([], { program })]);
+	const lonely = bed.run([...joining, "--data-dir", bed.folder(), "--port", String(await freePorts())], { program });
+	const [ended] = await Promise.all([lonely.ended, bed.node([], { program })]);
 	expect(ended).toEqual({ code: 1, signal: null });
 	expect(lonely.stderr).toBe("gimps-node: the swarm needs the optional package hyperdht: install it with npm install --include=optional\n");
 });

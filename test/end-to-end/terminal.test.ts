@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
 import { QUICK, type DaemonProcess, CLI } from "./daemon-process.ts";
-import { Ground } from "./ground.ts";
+import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterEach(() => ground.close());
+const bed = new TestBed();
+afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
 if (!hasScript) process.stderr.write("skipped: what is seen on a terminal, for there is no `script` of util-linux here\n");
@@ -28,7 +28,7 @@ function onTerminal(args: readonly string[], env: Readonly<Record<string, string
 	const command = [process.execPath, CLI, ...args].map((arg) => `'${arg}'`).join(" ");
 	// The shell must not end on Ctrl-C.
 	const line = `trap : INT; stty cols 100 rows 30; ${command}; echo "ended with $?"; stty -a`;
-	return ground.run(["-qefc", line, "/dev/null"], {
+	return bed.run(["-qefc", line, "/dev/null"], {
 		program: ["script"],
 		tied: false,
 		isTypedInto: true,
@@ -37,7 +37,7 @@ function onTerminal(args: readonly string[], env: Readonly<Record<string, string
 }
 
 async function cluster(env: Readonly<Record<string, string>> = {}): Promise<{ started: DaemonProcess; port: number; folder: string }> {
-	const [port, folder] = [await freePorts(2), ground.folder()];
+	const [port, folder] = [await freePorts(2), bed.folder()];
 	const args = ["cluster", "--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", folder, "--workers", "0", ...QUICK];
 	return { started: onTerminal(args, env), port, folder };
 }
@@ -96,14 +96,14 @@ test.skipIf(!hasScript)("a cluster that cannot start prints the reason below the
 	const busy = createServer().listen(0, "127.0.0.1");
 	await once(busy, "listening");
 	const port = String((busy.address() as AddressInfo).port);
-	const started = onTerminal(["cluster", "--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", ground.folder()]);
+	const started = onTerminal(["cluster", "--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", bed.folder()]);
 	await started.ended;
 	busy.close();
 	expect(started.stdout.split(LINES_AGAIN)[1]).toMatch(/^gimps-node: node \d+ did not start: port \d+ is in use: .*\r\nended with 1/);
 });
 
 test.skipIf(!hasScript)("a node writes coloured lines, or JSON with --log-format json", async () => {
-	const args = ["--workers", "0", "--data-dir", ground.folder(), "--port"];
+	const args = ["--workers", "0", "--data-dir", bed.folder(), "--port"];
 	const pretty = onTerminal([...args, String(await freePorts())]);
 	const json = onTerminal([...args, String(await freePorts()), "--log-format", "json"]);
 	// oxlint-disable-next-line no-control-regex -- the colours are what is looked for
@@ -125,13 +125,13 @@ test.skipIf(!hasScript)("status --watch runs until Ctrl-C, also if no node answe
 });
 
 test("--log-format pretty writes sentences to a pipe", async () => {
-	const node = ground.run(["--port", String(await freePorts()), "--workers", "0", "--data-dir", ground.folder(), "--log-format", "pretty"]);
+	const node = bed.run(["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder(), "--log-format", "pretty"]);
 	await sees(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+\n.* started$/m);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
 test.skipIf(!hasScript)("the stack trace of an error is printed after the terminal was restored", async () => {
-	const file = join(ground.folder(), "bug.ts");
+	const file = join(bed.folder(), "bug.ts");
 	const screen = new URL("../../src/cli/terminal/screen.ts", import.meta.url).href;
 	writeFileSync(
 		file,
@@ -140,7 +140,7 @@ const screen = openScreen({ onRedraw: () => {}, onQuit: () => {} });
 screen.draw(["a picture"]);
 throw new Error("a bug");\n`,
 	);
-	const started = ground.run(["-qefc", `'${process.execPath}' '${file}'; stty -a`, "/dev/null"], {
+	const started = bed.run(["-qefc", `'${process.execPath}' '${file}'; stty -a`, "/dev/null"], {
 		program: ["script"],
 		tied: false,
 		isTypedInto: true,

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import { recordsOf } from "../../src/search/batch.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
@@ -38,7 +38,7 @@ interface Outcome {
 function recorded(folders: readonly string[]): { readonly records: number; readonly exponents: number; readonly tests: number } {
 	const [first] = folders;
 	if (first === undefined) throw new Error("no node");
-	const reader = new LedgerReader(first);
+	const reader = new DatabaseReader(first);
 	try {
 		const records = [...reader.batches()].flatMap(recordsOf);
 		const exponents = new Set(records.map(({ exponent }) => exponent)).size;

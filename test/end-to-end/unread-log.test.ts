@@ -3,11 +3,11 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, expect, test } from "vitest";
-import { Ground, type RunningNode } from "./ground.ts";
+import { TestBed, type RunningNode } from "./test-bed.ts";
 import { until } from "./until.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 async function unread(node: RunningNode): Promise<number> {
 	const metrics = await (await fetch(`${node.url}/metrics`)).text();
@@ -15,7 +15,7 @@ async function unread(node: RunningNode): Promise<number> {
 }
 
 test("lines of an unread log are dropped and counted, memory stays limited, and the node can be stopped", async () => {
-	const node = await ground.node(["--log-level", "debug"]);
+	const node = await bed.node(["--log-level", "debug"]);
 	const peer = connect(node.port, "127.0.0.1").on("error", () => {});
 	const noise = { id: 1, isOn: true };
 	const more = (): void => {

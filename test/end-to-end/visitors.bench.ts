@@ -14,7 +14,7 @@ import { TIMING } from "../../src/protocol/base/routines.ts";
 import { idOfKey } from "../../src/protocol/links/key-proof.ts";
 import { wireForm } from "../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
-import { isKnown, refutes } from "../../src/search/exponents.ts";
+import { isKnownMersenne, failsQuickCheck } from "../../src/search/exponents.ts";
 import { byteLength, type Batch, batchText } from "../../src/search/batch.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
@@ -82,7 +82,7 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			challenge: () => randomBytes(32).toString("base64url"),
 			sign: (text) => sign(null, Buffer.from(text), privateKey).toString("base64url"),
 			hash: hashOf,
-			refutes,
+			refutes: failsQuickCheck,
 			secondsPerCheck: () => 0,
 			secondsPerTest: () => 1,
 			shareDone: () => 0,
@@ -128,7 +128,8 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			engine: {
 				test: ignore,
 				cancel: ignore,
-				check: ({ exponent }) => later({ type: "verdict", exponent, verdict: isKnown(exponent) ? "known" : "composite", outcome: null }),
+				check: ({ exponent }) =>
+					later({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "composite", outcome: null }),
 			},
 			observer: { performed: ignore, write: ignore },
 		},

@@ -97,15 +97,15 @@ export class EngineTwin implements Engine {
 		this.#job(progress.exponent).options.onOverall?.(progress);
 	}
 
-	begun(): readonly TestKind[] {
+	resumableKinds(): readonly TestKind[] {
 		return [];
 	}
 
-	tidy(): Promise<void> {
+	removeSupersededSaves(): Promise<void> {
 		return Promise.resolve();
 	}
 
-	forget(): Promise<void> {
+	forgetFinishedTests(): Promise<void> {
 		return Promise.resolve();
 	}
 

@@ -12,7 +12,7 @@ import { powerResidue } from "./reference.ts";
 describe("unfinished work of Prime95 in a folder", () => {
 	let folder = "";
 	let said: string[] = [];
-	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), say: (line: string) => void said.push(line) });
+	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), log: (line: string) => void said.push(line) });
 	const saved = () => new SaveStore(join(folder, "gimps-data", "tests"), `M${P}-prp`, expect.unreachable);
 	const put = (name: string, content: Uint8Array): void => writeFileSync(join(folder, name), content);
 
@@ -31,7 +31,7 @@ describe("unfinished work of Prime95 in a folder", () => {
 		const md5 = (bytes: Uint8Array): Buffer => createHash("md5").update(bytes).digest();
 		put("p0001279.residues", Buffer.concat(residues.flatMap((bytes) => [md5(bytes), bytes])));
 		const before = readdirSync(folder);
-		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasEnded: () => false });
+		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: () => false });
 		const save = await saved().read({ exponent: P, kind: "PRP", iterations: P });
 		expect(save?.state.current).toEqual({ iteration: 134, shift: shiftAt(134), residue: residueOf(x(134)) });
 		const kept = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
@@ -45,8 +45,8 @@ describe("unfinished work of Prime95 in a folder", () => {
 
 	it("is not imported if its run already has a result, or for a test of the other kind", async () => {
 		put("p0001279", prp(22, START, START, [x(START), x(START)]));
-		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasEnded: (shift) => shift === shiftAt(P) });
-		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasEnded: () => false });
+		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: (shift) => shift === shiftAt(P) });
+		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasResultWithShift: () => false });
 		expect(saved().exists).toBe(false);
 		expect(said).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
 	});

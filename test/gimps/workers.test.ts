@@ -50,7 +50,7 @@ describe("the workers of a folder", () => {
 	async function start(lines: readonly string[], options: Partial<ConstructorParameters<typeof Workers>[0]> = {}): Promise<void> {
 		await writeFile(join(folder, "worktodo.txt"), `${lines.join("\n")}\n`);
 		const log = (line: string): void => void logged.push(line);
-		const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log, deleteSaves: () => engine.forget() });
+		const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log, deleteSaves: () => engine.forgetFinishedTests() });
 		await work.recover();
 		workers = new Workers({
 			workers: 2,

@@ -1,13 +1,13 @@
 // The command `gimps-node dashboard`, as a real process.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type RunningHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { type Dashboard, startNodeHttp } from "../../src/http/serve.ts";
 import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
 import { until } from "../end-to-end/until.ts";
 import { TwinNode } from "./twin-node.ts";
 
 describe("gimps-node dashboard", () => {
 	let twin: TwinNode;
-	let http: RunningHttp;
+	let http: Dashboard;
 
 	beforeEach(async () => {
 		twin = new TwinNode(5001);

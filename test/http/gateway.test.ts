@@ -7,15 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Find } from "../../src/http/finds.ts";
-import { type RunningHttp, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { ask, eventsUntil } from "./http.ts";
 import { TwinCluster } from "./twin-cluster.ts";
 import { pingEntry, TwinNode } from "./twin-node.ts";
 
 let twins: TwinNode[];
-let https: RunningHttp[];
-let cluster: RunningHttp;
+let https: Dashboard[];
+let cluster: Dashboard;
 
 /** Restarts on the same port, which lies outside the range from which the system assigns ports. */
 const serveTwin = (twin: TwinNode, port: number) => startNodeHttp({ host: "127.0.0.1", port, view: twin, control: twin });
@@ -211,7 +211,7 @@ describe("/nodes/events", () => {
 		const folder = await mkdtemp(join(tmpdir(), "gimps-finds-"));
 		const nodes = [{ port: 5001, url: https[0]?.url ?? "" }];
 		const open = () => startClusterHttp({ host: "127.0.0.1", port: 0, nodes, findsFile: join(folder, "finds.jsonl") });
-		const finds = async (server: RunningHttp): Promise<Find[]> => JSON.parse((await ask(`${server.url}/nodes/finds`)).body);
+		const finds = async (server: Dashboard): Promise<Find[]> => JSON.parse((await ask(`${server.url}/nodes/finds`)).body);
 		const message = { ...pingEntry(7, 5001, 5002, false), msg_type: "PRIME", ttl: 2, data: 521 };
 		twins[0]?.log(message);
 		twins[0]?.set({ discoveries: [{ exponent: 521, finder: 5001, timestamp: 100 }] });

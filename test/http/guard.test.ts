@@ -1,6 +1,6 @@
 // The checks of the Host and Origin headers, which keep other websites from using the API.
 import { describe, expect, test } from "vitest";
-import { refusal as refusalOf } from "../../src/http/http.ts";
+import { refusal as explainIfRefused } from "../../src/http/http.ts";
 
 interface Asked {
 	readonly method: string;
@@ -9,8 +9,8 @@ interface Asked {
 	readonly fetchSite?: string | undefined;
 }
 
-const refusal = ({ method, host, origin, fetchSite }: Asked, options: Parameters<typeof refusalOf>[1]) =>
-	refusalOf({ method, headers: { host, origin, "sec-fetch-site": fetchSite } }, options);
+const refusal = ({ method, host, origin, fetchSite }: Asked, options: Parameters<typeof explainIfRefused>[1]) =>
+	explainIfRefused({ method, headers: { host, origin, "sec-fetch-site": fetchSite } }, options);
 
 const loopback = { host: "127.0.0.1", allowedHosts: [] };
 const open = { host: "0.0.0.0", allowedHosts: ["gimps.example"] };

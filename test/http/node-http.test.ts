@@ -5,13 +5,13 @@ import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type RunningHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { type Dashboard, startNodeHttp } from "../../src/http/serve.ts";
 import { until } from "../end-to-end/until.ts";
 import { ask, eventsUntil } from "./http.ts";
 import { IDLE, pingEntry, TwinNode } from "./twin-node.ts";
 
 let twin: TwinNode;
-let http: RunningHttp;
+let http: Dashboard;
 
 beforeEach(async () => {
 	twin = new TwinNode(5001);

@@ -1,6 +1,6 @@
 // A network of fake nodes for tests of the page. Primes spread in it as in the protocol, but all times are calculated, so that no test has to wait.
-import { type RunningHttp, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
-import { givenPeers } from "../../src/lab/programs/topology.ts";
+import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { initialPeers } from "../../src/lab/programs/topology.ts";
 import { TwinCluster } from "./twin-cluster.ts";
 import { IDLE, linkTo, pingEntry, TwinNode } from "./twin-node.ts";
 
@@ -28,9 +28,9 @@ const EXPONENTS = [
 
 export interface TwinNetwork {
 	readonly twins: readonly TwinNode[];
-	readonly https: readonly RunningHttp[];
+	readonly https: readonly Dashboard[];
 	readonly lab: TwinCluster;
-	readonly cluster: RunningHttp;
+	readonly cluster: Dashboard;
 	/** Adds a prime that all nodes receive within milliseconds and confirm within seconds. at: Unix seconds, also in the past. */
 	find(exponent: number, finder: number, at?: number): void;
 	close(): Promise<void>;
@@ -87,7 +87,7 @@ function linked(ids: readonly number[], links: number | null): ReadonlyMap<numbe
 	if (links === null) return new Map(ids.map((id) => [id, ids.filter((other) => other !== id)]));
 	const peers = new Map(ids.map((id) => [id, [] as number[]]));
 	for (const [index, id] of ids.entries())
-		for (const given of givenPeers(index, ids.length, links)) {
+		for (const given of initialPeers(index, ids.length, links)) {
 			peers.get(id)!.push(ids[given]!);
 			peers.get(ids[given]!)!.push(id);
 		}

@@ -9,7 +9,7 @@ const LIMIT = 16;
 const ANY = Number.MAX_SAFE_INTEGER;
 const SLOTS = {
 	linkLimit: LIMIT,
-	linksKeptForDials: 0,
+	reservedOutboundLinks: 0,
 	linksPerSource: 4,
 	linksPerNetwork: 8,
 	silentLinkLimit: LIMIT,

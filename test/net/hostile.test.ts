@@ -162,7 +162,7 @@ describe("a hostile peer", () => {
 describe("connections", () => {
 	it("beyond the limit replace silent ones, and some are reserved for outgoing connections", async () => {
 		const other = await stations.listening();
-		const station = await stations.listening({ linkLimit: 4, linksKeptForDials: 1 });
+		const station = await stations.listening({ linkLimit: 4, reservedOutboundLinks: 1 });
 		const sockets = [];
 		for (let count = 0; count < 5; count++) sockets.push(await plainSocket(station.port));
 		await station.until(() => station.closed.length === 2);

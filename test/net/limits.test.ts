@@ -16,7 +16,7 @@ it("bytes: untrusted links have shorter lines than peers, these fit into a link'
 	expect(limits.WRITE_BATCH_BYTES).toBeLessThan(limits.DEFAULT_LIMITS.linkQueueLimitBytes);
 	expect(limits.DEFAULT_LIMITS.linkQueueLimitBytes).toBeLessThan(limits.DEFAULT_LIMITS.totalQueueLimitBytes);
 	// Otherwise the limit for all queues together would never apply.
-	expect(limits.DEFAULT_LIMITS.totalQueueLimitBytes).toBeLessThan(limits.LINK_LIMIT * limits.DEFAULT_LIMITS.linkQueueLimitBytes);
+	expect(limits.DEFAULT_LIMITS.totalQueueLimitBytes).toBeLessThan(limits.MAX_LINKS * limits.DEFAULT_LIMITS.linkQueueLimitBytes);
 });
 
 it("bytes: a message with two batches fits into a line", () => {
@@ -35,14 +35,14 @@ it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])(
 );
 
 it("links: incoming and outgoing connections leave room for each other", () => {
-	expect(limits.DEFAULT_LIMITS.linksKeptForDials).toBeLessThanOrEqual(limits.LINK_LIMIT / 2);
-	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(limits.LINK_LIMIT - limits.DEFAULT_LIMITS.linksKeptForDials);
+	expect(limits.DEFAULT_LIMITS.reservedOutboundLinks).toBeLessThanOrEqual(limits.MAX_LINKS / 2);
+	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks);
 	// Neither one source nor a few networks can take all connections.
 	expect(limits.DEFAULT_LIMITS.linksPerSource).toBeLessThan(limits.DEFAULT_LIMITS.linksPerNetwork);
-	expect(3 * limits.DEFAULT_LIMITS.linksPerNetwork).toBeLessThan(limits.LINK_LIMIT - limits.DEFAULT_LIMITS.linksKeptForDials);
+	expect(3 * limits.DEFAULT_LIMITS.linksPerNetwork).toBeLessThan(limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks);
 	expect(limits.DEFAULT_LIMITS.inboundPerSecond).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.silentLinkLimit);
 	// All sources that can connect within a second are remembered. Otherwise a source could reset its limit by opening connections from many others.
-	expect(limits.MAX_RATE_LIMITED_SOURCES).toBeGreaterThan(limits.LINK_LIMIT);
+	expect(limits.MAX_RATE_LIMITED_SOURCES).toBeGreaterThan(limits.MAX_LINKS);
 });
 
 it("times: closing a link takes less than the timeout for stalled links, and a slice is shorter than a turn", () => {

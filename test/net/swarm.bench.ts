@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { addressOfKey } from "../../src/common/address.ts";
-import { PING_EVERY_MS } from "../../src/protocol/base/limits.ts";
+import { PING_INTERVAL_MS } from "../../src/protocol/base/limits.ts";
 import { DHT_LINKS } from "../../src/protocol/limits.ts";
 import { AddressBook } from "../../src/protocol/links/address-book.ts";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
@@ -27,7 +27,7 @@ class Pinger {
 	readonly links = new Map<number, string>();
 	readonly transport: Transport;
 	readonly #book = new AddressBook({}, { random: Math.random });
-	readonly #pinging = setInterval(() => this.#say("PING", [...this.links.keys()]), PING_EVERY_MS);
+	readonly #pinging = setInterval(() => this.#say("PING", [...this.links.keys()]), PING_INTERVAL_MS);
 	#dialling: NodeJS.Timeout | undefined;
 
 	constructor(name: string) {
@@ -40,11 +40,11 @@ class Pinger {
 			isQuiet: false,
 			onRelaying: null,
 			onFound: (addresses: readonly string[], isBack: boolean) => {
-				this.#book.found(performance.now(), addresses, isBack);
+				this.#book.addDhtNodes(performance.now(), addresses, isBack);
 				this.#dial();
 			},
-			onTable: () => {},
-			onNobody: () => {},
+			onDhtReachable: () => {},
+			onNobodyFound: () => {},
 		};
 		this.transport = new Transport(
 			{ host: "127.0.0.1", port: 0, swarm },
@@ -52,7 +52,7 @@ class Pinger {
 				opened: ({ link, swarmKey }) => {
 					this.transport.trust(link);
 					const address = addressOfKey(swarmKey!);
-					const left = this.#book.linkedInDht(performance.now(), address);
+					const left = this.#book.onDhtLinkOpened(performance.now(), address);
 					for (const [other, at] of this.links) if (at === left) this.transport.hangUp(other, "exchanged for another");
 					this.links.set(link, address);
 				},
@@ -78,14 +78,14 @@ class Pinger {
 	}
 
 	#lost(address: string): void {
-		if (![...this.links.values()].includes(address)) this.#book.lost(performance.now(), address);
+		if (![...this.links.values()].includes(address)) this.#book.onLost(performance.now(), address);
 		this.#dial();
 	}
 
 	/** Dials what is due, and sets a timer for the next time. */
 	#dial(): void {
 		const linked = new Set(this.links.values());
-		for (const address of this.#book.due(performance.now(), (_, peer) => linked.has(peer))) this.transport.dial(address);
+		for (const address of this.#book.takeDueAddresses(performance.now(), (_, peer) => linked.has(peer))) this.transport.dial(address);
 		clearTimeout(this.#dialling);
 		const waitMs = this.#book.nextDueAt - performance.now();
 		if (waitMs < Number.POSITIVE_INFINITY) this.#dialling = setTimeout(() => this.#dial(), waitMs);

@@ -23,7 +23,7 @@ test.skipIf(Dht === null)(
 		const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
 		const bootstrap = [{ host, port }];
 		const closeDht = await openDht({ package: Dht!, host, port });
-		const callbacks = { onRelaying: null, links: { least: 8, most: 16 }, onFound: ignored, onTable: ignored, onNobody: ignored };
+		const callbacks = { onRelaying: null, links: { min: 8, max: 16 }, onFound: ignored, onDhtReachable: ignored, onNobodyFound: ignored };
 		const events = { connected: ignored, refused: ignored, dialFailed: ignored };
 		const swarm = new Swarm(
 			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
@@ -101,10 +101,10 @@ test("a node that only a relay can reach is dialled through one again after its 
 			bootstrap: null,
 			isQuiet: true,
 			onRelaying: null,
-			links: { least: 8, most: 16 },
+			links: { min: 8, max: 16 },
 			onFound: () => found.resolve(),
-			onTable: ignored,
-			onNobody: ignored,
+			onDhtReachable: ignored,
+			onNobodyFound: ignored,
 		},
 		{
 			connected: ({ stream }) => ended.resolve(stream),

@@ -5,7 +5,7 @@ import type { Done, Driver } from "../../src/node/driver.ts";
 import type { Input } from "../../src/node/events.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
-import { refutes } from "../../src/search/exponents.ts";
+import { failsQuickCheck } from "../../src/search/exponents.ts";
 import { Clock, Timer } from "../../src/simulation/clock.ts";
 
 /** Longer than the time between two attempts to write. */
@@ -35,7 +35,7 @@ class Stage {
 			challenge: () => "C".repeat(43),
 			sign: () => "S".repeat(86),
 			hash: () => "H".repeat(43),
-			refutes,
+			refutes: failsQuickCheck,
 			secondsPerCheck: () => 1,
 			secondsPerTest: () => 1,
 			shareDone: () => 0,
@@ -49,7 +49,7 @@ class Stage {
 				...pure,
 				clock: {
 					now: () => clock.now,
-					after: (forMs, call) => clock.in(forMs, call),
+					after: (forMs, call) => clock.after(forMs, call),
 					setTimer: (time, wake) => timer.set(time, wake),
 				},
 				connections: {

@@ -7,16 +7,16 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import type { Engine } from "../../src/engine/engine.ts";
 import { readPublicKey } from "../../src/storage/identity.ts";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import { recordsOf } from "../../src/search/batch.ts";
-import { Ground } from "../end-to-end/ground.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 function copyOf(...folders: readonly string[]): string {
-	const copy = ground.folder();
+	const copy = bed.folder();
 	for (const folder of folders) cpSync(fileURLToPath(new URL(folder, import.meta.url)), copy, { recursive: true });
 	return copy;
 }
@@ -84,7 +84,7 @@ describe("databases of earlier versions", () => {
 		["145f3b7", 587, 6, "nxMGKdBsoCACbPYZRjGon3F1fJaQRQe2IlNORXldBVk"],
 	])("of %s are read completely", (commit, records, own, key) => {
 		const folder = join(copyOf(`${commit}/data`), "node-24060");
-		const reader = new LedgerReader(folder);
+		const reader = new DatabaseReader(folder);
 		const pages = [...reader.batches()];
 		reader.close();
 		expect(pages.flatMap(recordsOf)).toHaveLength(records);
@@ -96,9 +96,9 @@ describe("databases of earlier versions", () => {
 describe("nodes of earlier versions", () => {
 	async function settle(folder: string, range: readonly [from: number, to: number], more: readonly string[] = []) {
 		const where = ["--data-dir", folder, "--id", "24060", "--port", `${await freePorts()}`, "--workers", "1", "--nice", "0"];
-		const node = ground.run(["run", ...where, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...more]);
+		const node = bed.run(["run", ...where, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...more]);
 		expect(await node.ended, node.stderr + node.stdout).toEqual({ code: 0, signal: null });
-		const reader = new LedgerReader(join(folder, "node-24060"));
+		const reader = new DatabaseReader(join(folder, "node-24060"));
 		const records = [...reader.batches()].flatMap(recordsOf);
 		reader.close();
 		return records;
@@ -130,7 +130,7 @@ describe("nodes of earlier versions", () => {
 		const folder = copyOf("38ed27a-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
 		const args = ["--dir", folder, "--user", "me", "--computer", "lab7", "--nice", "0"];
-		const work = ground.run(["work", ...args, "--proof-power", "2", "--exit-when-done"]);
+		const work = bed.run(["work", ...args, "--proof-power", "2", "--exit-when-done"]);
 		expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# mine\n");
 		const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
@@ -146,7 +146,7 @@ describe("nodes of earlier versions", () => {
 	it("have a prime in its second run: its result is written at once, and only once", { tags: "long" }, async () => {
 		const folder = copyOf("0c06947c-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
-		const work = ground.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
+		const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
 		expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# my own list\n");
 		const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");

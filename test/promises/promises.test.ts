@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
 import type { ClusterState, LogEntry, NodeState, SeenFinds } from "../../src/http/contract.ts";
-import { Ground } from "../end-to-end/ground.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
 import type * as Released from "./http-fields.ts";
 import released from "./surface.json" with { type: "json" };
 import { surface } from "./surface.ts";
@@ -39,17 +39,17 @@ describe("compared with the last release", async () => {
 });
 
 describe("exit codes", () => {
-	const ground = new Ground();
-	afterAll(() => ground.close());
+	const bed = new TestBed();
+	afterAll(() => bed.close());
 
 	it("are 0 for success, 1 for failure, 2 for wrong usage, and 130 for an interruption", async () => {
-		const folder = ground.folder();
+		const folder = bed.folder();
 		const commands = [
 			["test", "1279", "--data-dir", folder],
 			["results", "--data-dir", folder],
 			["--prot", "1"],
-		].map((args) => ground.run(args));
-		const interrupted = ground.run(["test", "3021377", "--data-dir", ground.folder()]);
+		].map((args) => bed.run(args));
+		const interrupted = bed.run(["test", "3021377", "--data-dir", bed.folder()]);
 		while (!interrupted.stderr.includes("M3021377") && interrupted.child.exitCode === null) await sleep(100);
 		interrupted.child.kill("SIGINT");
 		const ends = await Promise.all([...commands, interrupted].map(({ ended }) => ended));

@@ -6,7 +6,7 @@ import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
 import type { Options } from "../../src/config/reading.ts";
 import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
-import { CLUSTER_ORDERS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
+import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
 import { createNodeMetrics } from "../../src/http/metrics.ts";
 import { IDLE, TwinNode } from "../http/twin-node.ts";
 
@@ -77,7 +77,7 @@ export async function surface(): Promise<Surface> {
 		routes: [
 			...Object.entries(NODE_ENDPOINTS).map(([method, verb]) => `${verb} /${method}`),
 			"GET /cluster/",
-			...Object.entries(CLUSTER_ORDERS).map(([order, numbers]) => `POST /cluster/${spelled([order, ...numbers].join("/"))}`),
+			...Object.entries(CLUSTER_COMMANDS).map(([order, numbers]) => `POST /cluster/${spelled([order, ...numbers].join("/"))}`),
 			"ALL /cluster/*",
 		],
 		log: Object.values(LOG_LINES)

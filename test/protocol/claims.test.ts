@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import type { Prime } from "../../src/protocol/base/messages.ts";
 import { Claims } from "../../src/protocol/claims.ts";
-import { MAX_CLAIMS, LONGEST_CHECK_SECONDS, UNVERIFIED_CLAIMS_MAX } from "../../src/protocol/limits.ts";
-import { exponentsAbove, isKnown, LIST_COMPLETE_TO } from "../../src/search/exponents.ts";
+import { MAX_CLAIMS, MAX_CHECK_SECONDS, MAX_UNVERIFIED_CLAIMS } from "../../src/protocol/limits.ts";
+import { candidatesAbove, isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../../src/search/exponents.ts";
 
 function prime(exponent: number, originator: number): Prime {
 	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: originator, msg_originator: originator, ttl: 0, data: exponent };
@@ -12,7 +12,7 @@ function prime(exponent: number, originator: number): Prime {
 /** The time of a test: 6.5 s at 300,000; 0 if it would take more than a minute. */
 function secondsPerCheck(exponent: number): number {
 	const seconds = 6.5 * (exponent / 300_000) ** 2;
-	return seconds > LONGEST_CHECK_SECONDS ? 0 : seconds;
+	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
 }
 
 function createClaims(): Claims {
@@ -45,9 +45,9 @@ describe("announced primes", () => {
 		claims.add(prime(216_091, 5));
 		expect(claims.next()).toEqual({ exponent: 216_091, verdict: null });
 		let count = 0;
-		for (const exponent of exponentsAbove(300_000)) {
+		for (const exponent of candidatesAbove(300_000)) {
 			if (++count > 2 * MAX_CLAIMS) break;
-			if (isKnown(exponent)) continue;
+			if (isKnownMersenne(exponent)) continue;
 			claims.add(prime(exponent, 66));
 			expect(claims.next()).toEqual({ exponent, verdict: "composite" });
 			claims.decide(exponent, "composite");
@@ -60,7 +60,7 @@ describe("announced primes", () => {
 		claims.add(prime(136_279_841, 5));
 		expect(claims.next()).toEqual({ exponent: 136_279_841, verdict: "known" });
 		claims.decide(136_279_841, "known");
-		const first = LIST_COMPLETE_TO + 1;
+		const first = KNOWN_LIST_COMPLETE_TO + 1;
 		for (let exponent = first; exponent < first + MAX_CLAIMS + 10; exponent++) {
 			claims.add(prime(exponent, 5));
 			expect(claims.next()).toEqual({ exponent, verdict: "unverified" });
@@ -68,7 +68,7 @@ describe("announced primes", () => {
 		}
 		const last = first + MAX_CLAIMS + 10;
 		expect(claims.unverified.map(({ data }) => data)).toEqual(
-			Array.from({ length: UNVERIFIED_CLAIMS_MAX }, (_, index) => last - UNVERIFIED_CLAIMS_MAX + index),
+			Array.from({ length: MAX_UNVERIFIED_CLAIMS }, (_, index) => last - MAX_UNVERIFIED_CLAIMS + index),
 		);
 		// The oldest were forgotten.
 		expect([claims.decide(first), claims.decide(last - 1)?.message.data]).toEqual([undefined, last - 1]);

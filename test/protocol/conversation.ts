@@ -9,7 +9,7 @@ import { type AnyMessage, isSigned } from "../../src/protocol/messages/kinds.ts"
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
-import { refutes } from "../../src/search/exponents.ts";
+import { failsQuickCheck } from "../../src/search/exponents.ts";
 
 /** Returns the text with the actual outputs of the node. respond: a user function that replaces the respond routine. */
 export function converse(text: string, respond?: Respond): string {
@@ -44,7 +44,7 @@ function createNode(words: readonly string[], respond: Respond | undefined): Nod
 		},
 		{
 			random: () => 0.5,
-			refutes,
+			refutes: failsQuickCheck,
 			secondsPerCheck: (exponent) => (exponent / 50_000) ** 2,
 			challenge: () => "C".repeat(43),
 			sign: () => "S".repeat(86),
@@ -169,7 +169,7 @@ function show(output: NodeOutput, prefix: string): string[] {
 
 function state(node: Node): string[] {
 	const peers = [...node.base.peers.values()].map(({ id, lastSeenAt }) => {
-		const active = node.links.to(id);
+		const active = node.links.linkTo(id);
 		const standby = [...node.links.values()].find((link) => link.peer === id && link !== active);
 		return `${id} heard ${lastSeenAt} on ${active?.opened.link ?? null}${standby === undefined ? "" : ` and ${standby.opened.link}`}`;
 	});

@@ -15,19 +15,19 @@ function expectRising(...values: readonly number[]): void {
 }
 
 it("a peer that answers PINGs is never considered stale", () => {
-	expectRising(protocol.SUSPENDED_MS, protocol.EVICT_EVERY_MS, protocol.PING_EVERY_MS, protocol.STALE_AFTER_MS);
-	expectRising(protocol.PING_EVERY_MS + protocol.EVICT_EVERY_MS + protocol.SUSPENDED_MS, protocol.STALE_AFTER_MS);
-	expectRising(protocol.START_JITTER_MS, protocol.PING_EVERY_MS);
+	expectRising(protocol.SUSPENDED_MS, protocol.EVICT_INTERVAL_MS, protocol.PING_INTERVAL_MS, protocol.STALE_AFTER_MS);
+	expectRising(protocol.PING_INTERVAL_MS + protocol.EVICT_INTERVAL_MS + protocol.SUSPENDED_MS, protocol.STALE_AFTER_MS);
+	expectRising(protocol.START_JITTER_MS, protocol.PING_INTERVAL_MS);
 });
 
 it("the peer list has room for all indirect peers and all learned addresses", () => {
-	expectRising(protocol.MAX_INDIRECT_PEERS, protocol.PEERS_MAX);
-	expectRising(protocol.DIALLED_LINKS, protocol.MAX_LEARNED_ADDRESSES, protocol.PEERS_MAX);
+	expectRising(protocol.MAX_INDIRECT_PEERS, protocol.MAX_PEERS);
+	expectRising(protocol.DIALLED_LINKS, protocol.MAX_LEARNED_ADDRESSES, protocol.MAX_PEERS);
 });
 
 it("there is always room for the peers that connect, and for the links that this node dials", () => {
-	expect(protocol.PEERS_MAX - protocol.MAX_INDIRECT_PEERS).toBeGreaterThanOrEqual(transport.LINK_LIMIT);
-	expect(protocol.DIALLED_LINKS).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.linksKeptForDials);
+	expect(protocol.MAX_PEERS - protocol.MAX_INDIRECT_PEERS).toBeGreaterThanOrEqual(transport.MAX_LINKS);
+	expect(protocol.DIALLED_LINKS).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.reservedOutboundLinks);
 });
 
 it("the pauses between dials grow", () => {
@@ -41,8 +41,8 @@ it("the pauses between dials grow", () => {
 it("a node never exceeds the rates that it accepts from others", () => {
 	expectRising(protocol.MAX_INTRODUCTIONS, protocol.PRIME_RATE.burst);
 	expectRising(protocol.FORWARD_RATE.burst, protocol.PRIME_RATE.burst);
-	expectRising(protocol.FORWARD_RATE.eachSecond, protocol.PRIME_RATE.eachSecond);
-	expect(protocol.PRIME_TTL).toBeLessThanOrEqual(protocol.FORWARDED_TTL_MAX);
+	expectRising(protocol.FORWARD_RATE.perSecond, protocol.PRIME_RATE.perSecond);
+	expect(protocol.PRIME_TTL).toBeLessThanOrEqual(protocol.MAX_FORWARDED_TTL);
 });
 
 it("the longest first message fits into the line limit for unidentified peers", () => {
@@ -52,7 +52,7 @@ it("the longest first message fits into the line limit for unidentified peers", 
 		msg_id: most,
 		msg_forwarder: most,
 		msg_originator: most,
-		ttl: protocol.VALID_TTL_MAX,
+		ttl: protocol.MAX_VALID_TTL,
 		data: most,
 		msg_originator_addr: "a".repeat(protocol.MAX_ADDRESS_LENGTH),
 	};

@@ -1,18 +1,18 @@
 // Tests of a node that need more messages than a conversation has lines: floods and full tables.
 import { describe, expect, it } from "vitest";
 import type { NodeOutput } from "../../src/protocol/events.ts";
-import { CATCH_UP_EVERY_MS, PEERS_MAX, MAX_INDIRECT_PEERS } from "../../src/protocol/base/limits.ts";
+import { CATCH_UP_INTERVAL_MS, MAX_PEERS, MAX_INDIRECT_PEERS } from "../../src/protocol/base/limits.ts";
 import { FORWARD_RATE, PRIME_RATE } from "../../src/protocol/limits.ts";
 import type { AnyMessage, MessageOf } from "../../src/protocol/messages/kinds.ts";
 import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
-import { refutes } from "../../src/search/exponents.ts";
+import { failsQuickCheck } from "../../src/search/exponents.ts";
 
 function node(evidenceFor?: (exponent: number, key: string) => number): Node {
 	const options = { id: 5_001, key: null, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 0, searches: false };
 	const made = new Node(options, {
 		random: () => 0.5,
-		refutes,
+		refutes: failsQuickCheck,
 		secondsPerCheck: () => 1,
 		challenge: () => "",
 		sign: () => "",
@@ -90,7 +90,7 @@ describe("a node", () => {
 			expect(listener.base.primes.largest.finder).toBe(77);
 			// The evidence may arrive after the claims, when the finder is gone.
 			evidence = 1;
-			while (listener.timerAt() <= 2 * CATCH_UP_EVERY_MS) listener.handle(listener.timerAt(), { type: "timer" });
+			while (listener.timerAt() <= 2 * CATCH_UP_INTERVAL_MS) listener.handle(listener.timerAt(), { type: "timer" });
 			expect(listener.base.primes.largest.finder).toBe(6_000);
 		}
 	});
@@ -110,8 +110,8 @@ describe("a node", () => {
 						forwarded += output.to.filter((to) => to.link === receiver && output.message.ttl > 0).length;
 			}
 		expect(forwarded).toBeGreaterThan(FORWARD_RATE.burst);
-		expect(forwarded).toBeLessThanOrEqual(FORWARD_RATE.burst + 60 * FORWARD_RATE.eachSecond);
-		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.eachSecond);
+		expect(forwarded).toBeLessThanOrEqual(FORWARD_RATE.burst + 60 * FORWARD_RATE.perSecond);
+		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.perSecond);
 	});
 
 	it("accepts peers that connect themselves even after a flood of announced ones, until its peer list is full", () => {
@@ -121,7 +121,7 @@ describe("a node", () => {
 		expect(crowded.base.peers.size).toBe(MAX_INDIRECT_PEERS);
 		let link = 2;
 		let outputs: NodeOutput[] = [];
-		for (; crowded.base.peers.size < PEERS_MAX; link++) {
+		for (; crowded.base.peers.size < MAX_PEERS; link++) {
 			open(crowded, 1, link);
 			receive(crowded, 1, link, { ...prime(0, 200_000 + link, 2, 200_000 + link), ttl: 0 });
 		}

@@ -1,22 +1,22 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isKnown, LARGEST_EXPONENT } from "../../src/search/exponents.ts";
-import { Alone, type AloneInput } from "../../src/search/alone.ts";
+import { isKnownMersenne, LARGEST_EXPONENT } from "../../src/search/exponents.ts";
+import { SoloSearch, type SoloInput } from "../../src/search/alone.ts";
 
-type AloneOutput = ReturnType<Alone["handle"]>[number];
+type AloneOutput = ReturnType<SoloSearch["handle"]>[number];
 
 /** Drives a search, and keeps track of the running tests. */
 class Bench {
-	readonly alone: Alone;
+	readonly alone: SoloSearch;
 	readonly running = new Set<number>();
 	readonly begun: number[] = [];
 	readonly ended: AloneOutput[] = [];
 
 	constructor(parallel: number, to: number | null = null) {
-		this.alone = new Alone({ from: 2, to, testsAtOnce: parallel });
+		this.alone = new SoloSearch({ from: 2, to, testsAtOnce: parallel });
 	}
 
-	feed(input: AloneInput): void {
+	feed(input: SoloInput): void {
 		if (input.type === "tested" || input.type === "test-failed") this.running.delete(input.exponent);
 		for (const output of this.alone.handle(input)) {
 			if (output.type === "test") {
@@ -36,7 +36,7 @@ class Bench {
 	toTheEnd(): AloneOutput {
 		while (this.ended.length === 0) {
 			const [exponent] = this.running;
-			this.tested(exponent!, isKnown(exponent!));
+			this.tested(exponent!, isKnownMersenne(exponent!));
 		}
 		return this.ended[0]!;
 	}
@@ -131,7 +131,7 @@ describe("the search of one node", () => {
 				while (bench.ended.length === 0) {
 					const running = [...bench.running];
 					const exponent = running[picks.next().value! % running.length]!;
-					bench.tested(exponent, isKnown(exponent));
+					bench.tested(exponent, isKnownMersenne(exponent));
 				}
 				expect(bench.ended).toEqual([{ type: "found", exponent: 521 }]);
 			}),

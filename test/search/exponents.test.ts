@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { exponentsAbove, isKnown, isPrime, LARGEST_EXPONENT, refutes } from "../../src/search/exponents.ts";
+import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../src/search/exponents.ts";
 
 function isPrimeByDivision(n: number): boolean {
 	if (n < 2) return false;
@@ -33,52 +33,53 @@ describe("isPrime", () => {
 
 describe("refutes", () => {
 	it("never refutes an exponent that gives a prime", () => {
-		for (let exponent = 2; exponent < 1_300; exponent++) if (isMersenne(exponent)) expect(refutes(exponent), String(exponent)).toBe(false);
-		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841]) expect(refutes(exponent)).toBe(false);
+		for (let exponent = 2; exponent < 1_300; exponent++)
+			if (isMersenne(exponent)) expect(failsQuickCheck(exponent), String(exponent)).toBe(false);
+		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841]) expect(failsQuickCheck(exponent)).toBe(false);
 	});
 
 	it.each([0, 1, 4, 9, 11, 23, 29, 83, 131, 2 ** 40, Number.MAX_SAFE_INTEGER])("refutes %d", (exponent) => {
-		expect(refutes(exponent)).toBe(true);
+		expect(failsQuickCheck(exponent)).toBe(true);
 	});
 
 	it("does not refute composite numbers without a small factor", () => {
-		for (const exponent of [67, 101, 137]) expect(refutes(exponent)).toBe(false);
+		for (const exponent of [67, 101, 137]) expect(failsQuickCheck(exponent)).toBe(false);
 	});
 
 	it("handles the largest safe prime, which takes longest, and prints the time", () => {
 		const startedAt = performance.now();
-		for (let count = 0; count < 100; count++) expect(refutes(9_007_199_254_740_881)).toBe(false);
+		for (let count = 0; count < 100; count++) expect(failsQuickCheck(9_007_199_254_740_881)).toBe(false);
 		process.stderr.write(`quick check of the largest exponent: ${((performance.now() - startedAt) / 100).toFixed(2)} ms\n`);
 	});
 });
 
-describe("exponentsAbove", () => {
+describe("candidatesAbove", () => {
 	it("returns prime exponents in ascending order, all Mersenne exponents among them", () => {
 		const found: number[] = [];
-		for (const exponent of exponentsAbove(0)) {
+		for (const exponent of candidatesAbove(0)) {
 			if (exponent > 3_000) break;
 			found.push(exponent);
 		}
 		expect(found).toEqual([...found].sort((a, b) => a - b));
-		expect(found).toEqual(expect.arrayContaining(Array.from({ length: 3_000 }, (_, exponent) => exponent).filter(isKnown)));
+		expect(found).toEqual(expect.arrayContaining(Array.from({ length: 3_000 }, (_, exponent) => exponent).filter(isKnownMersenne)));
 		for (const exponent of found) expect(isPrimeByDivision(exponent)).toBe(true);
 	});
 
 	it("begins above the given exponent", async () => {
 		await fc.assert(
 			fc.property(fc.nat(10_000_000), (above) => {
-				const first = exponentsAbove(above).next().value as number;
+				const first = candidatesAbove(above).next().value as number;
 				expect(first).toBeGreaterThan(above);
 			}),
 		);
-		expect(exponentsAbove(2).next().value).toBe(3);
-		expect(exponentsAbove(LARGEST_EXPONENT).next().done).toBe(true);
+		expect(candidatesAbove(2).next().value).toBe(3);
+		expect(candidatesAbove(LARGEST_EXPONENT).next().done).toBe(true);
 	});
 });
 
 describe("the known exponents", () => {
 	it("are those that the Lucas-Lehmer test finds", () => {
 		for (let exponent = 0; exponent < 1_300; exponent++)
-			expect(isKnown(exponent), String(exponent)).toBe(exponent >= 2 && isMersenne(exponent));
+			expect(isKnownMersenne(exponent), String(exponent)).toBe(exponent >= 2 && isMersenne(exponent));
 	});
 });

@@ -1,7 +1,7 @@
 // Compares the quick check, which computes in doubles, with a plain computation by BigInt.
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { dividesMersenne, hasSmallFactor, isPrime, LARGEST_EXPONENT, refutes } from "../../src/search/exponents.ts";
+import { dividesMersenne, hasSmallFactor, isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../src/search/exponents.ts";
 
 function hasFactorByBigInt(p: number): boolean {
 	for (let k = 1; k <= 40; k++) if (dividesMersenne(p, String(2n * BigInt(k) * BigInt(p) + 1n))) return true;
@@ -15,7 +15,7 @@ it("finds the same small factors as a computation by BigInt", async () => {
 		fc.property(exponents, (start) => {
 			let p = start;
 			while (!isPrime(p)) p++;
-			expect(refutes(p), String(p)).toBe(hasFactorByBigInt(p));
+			expect(failsQuickCheck(p), String(p)).toBe(hasFactorByBigInt(p));
 		}),
 		{ numRuns: 1_000 },
 	);

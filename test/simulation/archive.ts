@@ -2,7 +2,7 @@
 // batches that the node has. If a key forks its journal, each version is a chain of its own.
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { byteLength, recordsOf, batchText } from "../../src/search/batch.ts";
-import { packed } from "../../src/search/record.ts";
+import { packRecord } from "../../src/search/record.ts";
 
 export interface ArchivedBatch extends HashedBatch {
 	/** The length of this batch's text. */
@@ -43,7 +43,7 @@ export class Archive {
 function archived({ batch, hash }: HashedBatch, bytesBefore: number): ArchivedBatch {
 	const bytes = byteLength(batchText(batch));
 	const records = recordsOf(batch).map((record) => {
-		const { kind, high, low, shift } = packed(record);
+		const { kind, high, low, shift } = packRecord(record);
 		return [record.exponent, kind, high, low, shift];
 	});
 	return { batch, hash, bytes, bytesSoFar: bytesBefore + bytes, records };

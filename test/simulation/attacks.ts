@@ -198,8 +198,8 @@ function stealFromSleepers(seed: number): void {
 	const sleepers = network.daemons.slice(2);
 	search.found = () => {
 		for (const { port } of sleepers) for (const other of search.ports) network.connections.silent.add(`${other}>${port}`);
-		network.clock.in(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
-		network.clock.in(6_000, () => network.connections.silent.clear());
+		network.clock.after(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
+		network.clock.after(6_000, () => network.connections.silent.clear());
 	};
 	const blocks = (finds: ReadonlySet<number>): number[] => [...finds].map((exponent) => blockOf(exponent).start);
 	const attacker = new Thief({ port: 77, victims: search.ports, blocks }, network);
@@ -216,7 +216,7 @@ function holdBack(seed: number): void {
 	const { silent } = search.network.connections;
 	search.found = (finder) => {
 		for (const port of search.ports) silent.add(`${finder}>${port}`);
-		search.network.clock.in(5_000, () => silent.clear());
+		search.network.clock.after(5_000, () => silent.clear());
 	};
 	const attacker = new Thief({ port: 77, victims: search.ports }, search.network);
 	search.network.start();

@@ -1,5 +1,5 @@
 // Simulates ordinary churn: nodes leave, half of them by a crash, and return a minute later; connections break.
-import type { Chance } from "../../src/simulation/random.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { DaemonTwin } from "./daemon-twin.ts";
 import type { Connections } from "./connections.ts";
@@ -19,7 +19,7 @@ export interface ChurnOptions {
 
 export interface ChurnDependencies {
 	readonly clock: Clock;
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 	readonly daemons: readonly DaemonTwin[];
 }
@@ -53,6 +53,6 @@ export class Churn {
 		const { clock, chance } = this.#dependencies;
 		if (chance.happens(0.5)) daemon.down(chance.happens(0.5));
 		else daemon.leave();
-		clock.in(ABSENCE_MS, () => daemon.up());
+		clock.after(ABSENCE_MS, () => daemon.up());
 	}
 }

@@ -54,7 +54,7 @@ export class Connections extends PlainConnections {
 			if (!side.open) continue;
 			this.shut(side);
 			side.incoming.length = 0;
-			if (isNoticed) this.clock.in(this.chance.between(0, this.mostDelayMs), () => side.isAlive && side.host.closed(side.link, "broken"));
+			if (isNoticed) this.clock.after(this.chance.between(0, this.maxDelayMs), () => side.isAlive && side.host.closed(side.link, "broken"));
 		}
 	}
 }

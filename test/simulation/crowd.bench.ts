@@ -2,7 +2,7 @@
 // docs/SEARCH.md, section 6, says what the figures mean for the search.
 import { ANNOUNCE_TIMING, ANNOUNCE_FANOUT, ANTI_ENTROPY_INTERVAL_MS } from "../../src/search/journals/announcer.ts";
 import { LEASE_FANOUT, FORWARD_TIMING } from "../../src/search/shared/lease-gossip.ts";
-import { CATCH_UP_EVERY_MS, PRIME_TTL } from "../../src/protocol/base/limits.ts";
+import { CATCH_UP_INTERVAL_MS, PRIME_TTL } from "../../src/protocol/base/limits.ts";
 import { Crowd, reachedFromFirst } from "./crowd.ts";
 import { spread, type Method } from "./rumour.ts";
 
@@ -15,7 +15,7 @@ const METHODS: Readonly<Record<string, Method>> = {
 		collectedForMs: 0,
 		hops: PRIME_TTL + 1,
 		transits: 1,
-		comparedEveryMs: CATCH_UP_EVERY_MS,
+		comparedEveryMs: CATCH_UP_INTERVAL_MS,
 	},
 	[`lease, to ${LEASE_FANOUT}`]: {
 		fanout: LEASE_FANOUT,

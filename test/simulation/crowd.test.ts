@@ -14,7 +14,7 @@ test("300 nodes form one network with a few links each, and do so again soon aft
 		const newcomers = graph.filter(({ length }) => length === 0).length;
 		expect(newcomers, `seed ${SEED}`).toBeLessThanOrEqual(3);
 		expect(reachedFromFirst(graph), `seed ${SEED}`).toBeGreaterThanOrEqual(nodes - newcomers);
-		expect(Math.max(...graph.map(({ length }) => length))).toBeLessThanOrEqual(DHT_LINKS.most);
+		expect(Math.max(...graph.map(({ length }) => length))).toBeLessThanOrEqual(DHT_LINKS.max);
 	};
 	for (const minutes of [15, 30, 60]) {
 		crowd.clock.runUntil(minutes * MINUTE_MS);
@@ -27,7 +27,7 @@ test("300 nodes form one network with a few links each, and do so again soon aft
 	crowd.clock.runUntil(61 * MINUTE_MS);
 	look();
 	// Each node needs some dials for its links, but at most twice as many.
-	expect(crowd.dials - dials).toBeLessThan(2 * DHT_LINKS.least * nodes);
+	expect(crowd.dials - dials).toBeLessThan(2 * DHT_LINKS.min * nodes);
 });
 
 test("nodes that are all behind routers form one network by relays", () => {

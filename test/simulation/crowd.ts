@@ -4,7 +4,7 @@ import { addressOfKey } from "../../src/common/address.ts";
 import { pauseAfterSearch } from "../../src/net/swarm/search-schedule.ts";
 import { DHT_LINKS } from "../../src/protocol/limits.ts";
 import { AddressBook } from "../../src/protocol/links/address-book.ts";
-import { Chance } from "../../src/simulation/random.ts";
+import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 
 export interface CrowdOptions {
@@ -44,7 +44,7 @@ interface Member {
 
 export class Crowd {
 	readonly clock = new Clock();
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly #options: CrowdOptions;
 	readonly #here = new Set<Member>();
 	/** The nodes that the DHT names. */
@@ -59,7 +59,7 @@ export class Crowd {
 
 	constructor(options: CrowdOptions) {
 		this.#options = options;
-		this.chance = new Chance(options.seed);
+		this.chance = new SeededRandom(options.seed);
 		for (let node = 0; node < options.nodes; node++) this.clock.at(this.chance.between(0, ARRIVAL_MS), () => this.#come());
 	}
 
@@ -90,14 +90,14 @@ export class Crowd {
 		this.#named.push(member);
 		this.#byAddress.set(member.address, member);
 		this.#wake(member);
-		this.clock.in(-Math.log(1 - this.chance.next()) * this.#options.staysMs, () => this.#leave(member));
+		this.clock.after(-Math.log(1 - this.chance.next()) * this.#options.staysMs, () => this.#leave(member));
 	}
 
 	#leave(member: Member): void {
 		member.isHere = false;
 		this.#here.delete(member);
 		for (const other of member.links) this.#unlink(member, other);
-		this.clock.in(FORGOTTEN_AFTER_MS, () => {
+		this.clock.after(FORGOTTEN_AFTER_MS, () => {
 			const last = this.#named.pop()!;
 			if (last !== member) this.#named[this.#named.indexOf(member)] = last;
 			this.#byAddress.delete(member.address);
@@ -109,7 +109,7 @@ export class Crowd {
 	#wake(member: Member): void {
 		const { now } = this.clock;
 		if (now >= member.searchAt) this.#search(member);
-		for (const address of member.book.due(now, () => false)) this.#dial(member, address);
+		for (const address of member.book.takeDueAddresses(now, () => false)) this.#dial(member, address);
 		this.#wakeAt(member, Math.min(member.searchAt, member.book.nextDueAt));
 	}
 
@@ -129,18 +129,18 @@ export class Crowd {
 			(address) => address !== member.address,
 		);
 		member.searches++;
-		member.searchAt = now + pauseAfterSearch(true, member.links.size < DHT_LINKS.least ? member.searches : null, this.chance.next);
-		member.book.found(now, found, member.links.size === 0);
+		member.searchAt = now + pauseAfterSearch(true, member.links.size < DHT_LINKS.min ? member.searches : null, this.chance.next);
+		member.book.addDhtNodes(now, found, member.links.size === 0);
 	}
 
 	#dial(member: Member, address: string): void {
 		this.dials++;
 		const other = this.#byAddress.get(address);
-		const isRelayed = other !== undefined && member.links.size < DHT_LINKS.least && member.unpunchable.delete(other);
+		const isRelayed = other !== undefined && member.links.size < DHT_LINKS.min && member.unpunchable.delete(other);
 		const isUnpunchable = !member.isReachable && other?.isReachable === false;
 		const canMeet = (): boolean => other?.isHere === true && (!isUnpunchable || isRelayed);
 		const [least, most] = canMeet() ? LINKED_AFTER_MS : FAILED_AFTER_MS;
-		this.clock.in(this.chance.between(least, most), () => {
+		this.clock.after(this.chance.between(least, most), () => {
 			if (!member.isHere) return;
 			if (other !== undefined && canMeet()) {
 				if (isRelayed) this.relayed++;
@@ -148,7 +148,7 @@ export class Crowd {
 			} else {
 				this.failures++;
 				if (isUnpunchable && other.isHere) member.unpunchable.add(other);
-				member.book.lost(this.clock.now, address);
+				member.book.onLost(this.clock.now, address);
 			}
 			this.#wakeAt(member, member.book.nextDueAt);
 		});
@@ -162,7 +162,7 @@ export class Crowd {
 		dialler.links.add(other);
 		other.links.add(dialler);
 		for (const [one, far] of [[dialler, other] as const, [other, dialler] as const]) {
-			const left = one.book.linkedInDht(now, far.address);
+			const left = one.book.onDhtLinkOpened(now, far.address);
 			if (left !== null) this.#unlink(one, this.#byAddress.get(left));
 		}
 	}
@@ -172,9 +172,9 @@ export class Crowd {
 		const { now } = this.clock;
 		for (const [one, far] of [[member, other] as const, [other, member] as const]) {
 			one.links.delete(far);
-			one.book.lost(now, far.address);
+			one.book.onLost(now, far.address);
 			if (!one.isHere) continue;
-			if (one.links.size < DHT_LINKS.least) {
+			if (one.links.size < DHT_LINKS.min) {
 				one.searches = 0;
 				one.searchAt = Math.min(one.searchAt, now + this.chance.between(0, SEARCH_SOON_MS));
 			}

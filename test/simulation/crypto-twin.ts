@@ -32,17 +32,17 @@ export class CryptoTwin {
 
 	verify(id: number, key: string, text: string, sig: string): void {
 		const { clock, answer } = this.#dependencies;
-		clock.in(CHECK_MS, () => answer({ type: "verified", id, isValid: signature(key, text) === sig }));
+		clock.after(CHECK_MS, () => answer({ type: "verified", id, isValid: signature(key, text) === sig }));
 	}
 
 	verifyBatches(id: number, batches: readonly Batch[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.in(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#answerFor(batch)) }));
+		clock.after(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#answerFor(batch)) }));
 	}
 
 	verifyLeases(id: number, leases: readonly SignedLease[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.in(CHECK_MS, () => answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }));
+		clock.after(CHECK_MS, () => answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }));
 	}
 
 	#answerFor(batch: Batch): VerifiedBatch {

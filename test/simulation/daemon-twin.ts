@@ -1,6 +1,6 @@
 // A simulated daemon: the real core and driver with simulated connections, clock, database and engine. After every step it checks what must always be
 // true (invariants.ts).
-import type { Chance } from "../../src/simulation/random.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
 import { type Clock, Timer } from "../../src/simulation/clock.ts";
 import { CryptoTwin, hashOf, keyOf, signature } from "./crypto-twin.ts";
 import { EngineWorkTwin, type Lie, SECONDS_PER_CHECK } from "./engine-work-twin.ts";
@@ -48,7 +48,7 @@ export interface DaemonTwinOptions {
 
 export interface SimulationDependencies {
 	readonly clock: Clock;
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 }
 
@@ -218,7 +218,7 @@ export class DaemonTwin implements Host {
 	leave(): void {
 		this.feed({ type: "stop" });
 		const { incarnation } = this;
-		this.#simulation.clock.in(STOPPED_AFTER_MS, () => this.incarnation === incarnation && this.down(true, false));
+		this.#simulation.clock.after(STOPPED_AFTER_MS, () => this.incarnation === incarnation && this.down(true, false));
 	}
 
 	/** Ends the process. It keeps what was written, unless it crashed. isSeen: whether its peers notice at once. */
@@ -289,7 +289,7 @@ export class DaemonTwin implements Host {
 				now: () => clock.now + this.#errorMs,
 				after: (forMs, call) => {
 					const { incarnation } = this;
-					clock.in(forMs, () => this.incarnation === incarnation && this.#inTurn("timer", call));
+					clock.after(forMs, () => this.incarnation === incarnation && this.#inTurn("timer", call));
 				},
 				setTimer: (time, wake) => this.#timer.set(time - this.#errorMs, () => this.#inTurn("timer", wake)),
 			},
@@ -306,7 +306,7 @@ export class DaemonTwin implements Host {
 				credit: () => {},
 				"await-drain": ({ link }) => {
 					const { incarnation } = this;
-					clock.in(DRAIN_MS, () => this.incarnation === incarnation && this.isUp && this.#driver.feed({ type: "drained", link }));
+					clock.after(DRAIN_MS, () => this.incarnation === incarnation && this.isUp && this.#driver.feed({ type: "drained", link }));
 				},
 				"close-link": ({ link, reason }) => {
 					this.#links.delete(link);

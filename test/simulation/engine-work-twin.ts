@@ -1,13 +1,13 @@
 // A simulated engine in virtual time. It has a number of workers, tests take time, and their results follow from the list of known primes and from
 // simulated residues that are equal on all engines. A faulty machine can return false ones.
-import type { Chance } from "../../src/simulation/random.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import { FACTORS_TO, factorOf } from "./nature.ts";
 import type { ProofTwin } from "./proof-twin.ts";
 import { falseResidue, prpResidueOf, residueOf } from "./residues.ts";
 import type { Input } from "../../src/node/events.ts";
 import type { Verdict } from "../../src/protocol/base/events.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import type { TestKind, TestOutcome } from "../../src/search/shared/events.ts";
 
 /** How often a running test is saved, as by a real node. */
@@ -27,7 +27,7 @@ export interface EngineWorkTwinOptions {
 
 export interface EngineWorkTwinDependencies {
 	readonly clock: Clock;
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly proofs: ProofTwin;
 	/** How long each unfinished test has run. This survives the end of the process. */
 	readonly saves: Map<number, number>;
@@ -85,7 +85,9 @@ export class EngineWorkTwin {
 
 	check(exponent: number): void {
 		const { clock, chance, answer } = this.#dependencies;
-		clock.in(SECONDS_PER_CHECK * 1_000 * chance.between(0.01, 2), () => answer({ type: "verdict", exponent, ...this.#verdict(exponent) }));
+		clock.after(SECONDS_PER_CHECK * 1_000 * chance.between(0.01, 2), () =>
+			answer({ type: "verdict", exponent, ...this.#verdict(exponent) }),
+		);
 	}
 
 	/** From now on no test ends. */
@@ -102,7 +104,7 @@ export class EngineWorkTwin {
 			this.#running.set(exponent, running);
 			if (exponent > this.#options.largestTestable) continue;
 			const seconds = this.#options.secondsPerTest(exponent) * chance.between(0.9, 1.1);
-			clock.in(Math.max(0, seconds * 1_000 - running.savedMs), () => this.#end(exponent, running, kind));
+			clock.after(Math.max(0, seconds * 1_000 - running.savedMs), () => this.#end(exponent, running, kind));
 		}
 	}
 
@@ -127,28 +129,28 @@ export class EngineWorkTwin {
 	}
 
 	#verdict(exponent: number): { readonly verdict: Verdict; readonly outcome: TestOutcome | null } {
-		if (exponent > this.#options.largestTestable) return { verdict: isKnown(exponent) ? "prime" : "unverified", outcome: null };
+		if (exponent > this.#options.largestTestable) return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
 		const { chance } = this.#dependencies;
 		return {
-			verdict: isKnown(exponent) ? "prime" : "composite",
+			verdict: isKnownMersenne(exponent) ? "prime" : "composite",
 			outcome: this.lie?.(exponent, chance) ?? outcomeOf(exponent, "LL", chance),
 		};
 	}
 }
 
 /** Returns a false result; null for the correct one. */
-export type Lie = (exponent: number, chance: Chance) => TestOutcome | null;
+export type Lie = (exponent: number, chance: SeededRandom) => TestOutcome | null;
 
 export const LIES = {
-	residue: (exponent, chance) => ({ kind: "LL", res64: falseResidue(exponent, chance), shift: chance.whole(0, exponent - 1) }),
-	factor: (exponent, chance) => ({ kind: "factor", factor: String(2 * chance.whole(41, FACTORS_TO) * exponent + 1) }),
-	proof: (exponent, chance) => ({ kind: "PRP", res64: falseResidue(exponent, chance), shift: chance.whole(0, exponent - 1) }),
-	prime: (exponent, chance) => ({ kind: "LL", res64: "0000000000000000", shift: chance.whole(0, exponent - 1) }),
+	residue: (exponent, chance) => ({ kind: "LL", res64: falseResidue(exponent, chance), shift: chance.integer(0, exponent - 1) }),
+	factor: (exponent, chance) => ({ kind: "factor", factor: String(2 * chance.integer(41, FACTORS_TO) * exponent + 1) }),
+	proof: (exponent, chance) => ({ kind: "PRP", res64: falseResidue(exponent, chance), shift: chance.integer(0, exponent - 1) }),
+	prime: (exponent, chance) => ({ kind: "LL", res64: "0000000000000000", shift: chance.integer(0, exponent - 1) }),
 } satisfies Readonly<Record<string, Lie>>;
 
 /** The correct result: a small factor if there is one, otherwise a residue. */
-function outcomeOf(exponent: number, kind: TestKind, chance: Chance): TestOutcome {
+function outcomeOf(exponent: number, kind: TestKind, chance: SeededRandom): TestOutcome {
 	const factor = factorOf(exponent);
 	if (factor !== null) return { kind: "factor", factor };
-	return { kind, res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent), shift: chance.whole(0, exponent - 1) };
+	return { kind, res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent), shift: chance.integer(0, exponent - 1) };
 }

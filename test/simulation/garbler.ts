@@ -52,7 +52,7 @@ export class Garbler extends HostilePeer {
 		super.closed(link);
 		if (this.links.size > 0) return;
 		const { clock, connections } = this.simulation;
-		for (const victim of this.#options.victims) clock.in(COME_BACK_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
+		for (const victim of this.#options.victims) clock.after(COME_BACK_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
 	}
 
 	received(link: number, received: Received): void {

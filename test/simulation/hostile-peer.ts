@@ -41,7 +41,7 @@ export abstract class HostilePeer implements Host {
 	}
 
 	dialFailed(address: string): void {
-		this.simulation.clock.in(ACT_EVERY_MS, () => this.simulation.connections.dial(this, address));
+		this.simulation.clock.after(ACT_EVERY_MS, () => this.simulation.connections.dial(this, address));
 	}
 
 	closed(link: number): void {
@@ -64,6 +64,6 @@ export abstract class HostilePeer implements Host {
 
 	#actAgain(): void {
 		this.act();
-		this.simulation.clock.in(ACT_EVERY_MS, () => this.#actAgain());
+		this.simulation.clock.after(ACT_EVERY_MS, () => this.#actAgain());
 	}
 }

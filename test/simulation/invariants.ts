@@ -4,15 +4,15 @@ import type { Core } from "../../src/node/core.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { SilenceCheck } from "./hearing.ts";
 import type { Recipient } from "../../src/protocol/events.ts";
-import { SUSPENDED_MS, EVICT_EVERY_MS, PEERS_MAX, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
-import { FORWARDED_TTL_MAX, UNVERIFIED_CLAIMS_MAX } from "../../src/protocol/limits.ts";
+import { SUSPENDED_MS, EVICT_INTERVAL_MS, MAX_PEERS, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
+import { MAX_FORWARDED_TTL, MAX_UNVERIFIED_CLAIMS } from "../../src/protocol/limits.ts";
 import { type AnyMessage, isSigned, unsigned } from "../../src/protocol/messages/kinds.ts";
 import type { Node } from "../../src/protocol/node.ts";
 import type { SearchChange } from "../../src/search/shared/events.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { recordsOf } from "../../src/search/batch.ts";
-import { saysPrime } from "../../src/search/record.ts";
-import { LINK_LIMIT } from "../../src/net/limits.ts";
+import { claimsPrime } from "../../src/search/record.ts";
+import { MAX_LINKS } from "../../src/net/limits.ts";
 
 /**
  * Ids from here on belong to naive nodes (naive-node.ts). They are higher than those of normal nodes, so that of two links between them the normal node
@@ -25,7 +25,7 @@ export const FIRST_LIAR = 9_000;
 /** A wake-up that is this late does not count as a suspension. */
 const LAG_MS = SUSPENDED_MS + 1;
 /** A wake-up that is this late certainly does. */
-const SURELY_SUSPENDED_MS = EVICT_EVERY_MS + SUSPENDED_MS;
+const SURELY_SUSPENDED_MS = EVICT_INTERVAL_MS + SUSPENDED_MS;
 /** A lease is counted from the check of its signature, which may be this late after a suspension. */
 const LEASE_LAG_MS = 20_000;
 /** The end of a lease is noticed within this time. */
@@ -101,10 +101,10 @@ export class Invariants {
 		const { base, claims } = this.#node;
 		const { largest } = base.primes;
 		const { peers } = base;
-		if (!isKnown(largest.exponent)) assert.fail(`a false claim became the largest: ${largest.exponent}`);
+		if (!isKnownMersenne(largest.exponent)) assert.fail(`a false claim became the largest: ${largest.exponent}`);
 		assert(largest.exponent >= this.#largest, "the largest shrank");
 		this.#largest = largest.exponent;
-		assert(claims.unverified.length <= UNVERIFIED_CLAIMS_MAX && peers.size <= PEERS_MAX, "a table is too long");
+		assert(claims.unverified.length <= MAX_UNVERIFIED_CLAIMS && peers.size <= MAX_PEERS, "a table is too long");
 		if (++this.#steps % 16 === 0) this.#bindings();
 	}
 
@@ -136,7 +136,7 @@ export class Invariants {
 	#kept({ dropKeys = [], batches = [] }: SearchChange): void {
 		for (const key of dropKeys) this.#claimedBy.delete(key);
 		for (const { batch } of batches) {
-			const primes = recordsOf(batch).filter(saysPrime);
+			const primes = recordsOf(batch).filter(claimsPrime);
 			const { journals, evidence } = this.#core.shared!;
 			const journal = journals.table.find(batch.key);
 			if (primes.length === 0 || journal === undefined || journal === journals.table.own || evidence.trust.isRejected(journal.number))
@@ -191,7 +191,7 @@ export class Invariants {
 		}
 		const isHandOver = links.length === 1 && sent.ttl === 0 && this.#bound.get(links[0]!) === cause.msg_forwarder;
 		assert(!isHandOver, "a prime went back to its sender");
-		const ttl = Math.min(cause.ttl, FORWARDED_TTL_MAX) - 1;
+		const ttl = Math.min(cause.ttl, MAX_FORWARDED_TTL) - 1;
 		assert.deepEqual(unsigned(sent), { ...unsigned(cause), msg_forwarder: this.#own, ttl });
 		assert(!isSigned(sent) || sent.msg_originator_sig === cause.msg_originator_sig);
 		for (const link of links) {
@@ -211,7 +211,7 @@ export class Invariants {
 		const lateMs = input.type === "timer" ? now - this.#expectedWake : 0;
 		const isAwoken = (input.type === "wake-up" || input.type === "reset") && this.#asleepSince !== null;
 		if (isAwoken) return now - this.#asleepSince!;
-		return lateMs > SURELY_SUSPENDED_MS ? lateMs - EVICT_EVERY_MS : 0;
+		return lateMs > SURELY_SUSPENDED_MS ? lateMs - EVICT_INTERVAL_MS : 0;
 	}
 
 	/** No lease lasts longer than it says. */
@@ -233,7 +233,7 @@ export class Invariants {
 		}
 		if (input.type === "wake-up" || input.type === "reset") {
 			// The routines start again, each within its period.
-			if (this.#asleepSince !== null) this.#suspendedMs += now - this.#asleepSince + EVICT_EVERY_MS;
+			if (this.#asleepSince !== null) this.#suspendedMs += now - this.#asleepSince + EVICT_INTERVAL_MS;
 			this.#asleepSince = null;
 		}
 		if (input.type === "timer" && now > this.#expectedWake + 1) this.#suspendedMs += now - this.#expectedWake;
@@ -241,8 +241,8 @@ export class Invariants {
 		if (input.type === "timer" && this.#node.base.awake && timerAt <= now)
 			assert.fail(`the timer is due at once again: ${timerAt} at ${now}`);
 		if (input.type === "timer" && this.#node.base.awake && now >= this.#lookAt) {
-			this.#lookAt = now + EVICT_EVERY_MS;
-			const mostMs = STALE_AFTER_MS + EVICT_EVERY_MS + LAG_MS + this.#suspendedMs;
+			this.#lookAt = now + EVICT_INTERVAL_MS;
+			const mostMs = STALE_AFTER_MS + EVICT_INTERVAL_MS + LAG_MS + this.#suspendedMs;
 			for (const { id, lastSeenAt } of this.#node.base.peers.values())
 				if (now - lastSeenAt > mostMs)
 					assert.fail(`not evicted: ${id}, last seen ${now - lastSeenAt} ms ago, suspended for ${this.#suspendedMs}`);
@@ -256,9 +256,10 @@ export class Invariants {
 		for (const link of this.#node.links.values()) if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
 		for (const [peer, count] of links) {
 			if (count > 2) assert.fail(`${count} links for ${peer}`);
-			if (this.#node.links.to(peer) === undefined || !this.#node.base.peers.has(peer)) assert.fail(`a link without a listed peer: ${peer}`);
+			if (this.#node.links.linkTo(peer) === undefined || !this.#node.base.peers.has(peer))
+				assert.fail(`a link without a listed peer: ${peer}`);
 		}
-		assert(this.#node.links.size <= 2 * LINK_LIMIT);
+		assert(this.#node.links.size <= 2 * MAX_LINKS);
 	}
 }
 

@@ -111,7 +111,7 @@ export class LedgerTwin {
 
 	write(records: Records, isDurable: boolean, done: Done): void {
 		const answer = this.#answer;
-		this.#clock.in(WRITE_MS, () => {
+		this.#clock.after(WRITE_MS, () => {
 			if (answer !== this.#answer) return;
 			if (this.isFull) return done(new Error("no space left on device"));
 			done(this.#store(records, isDurable));
@@ -120,7 +120,7 @@ export class LedgerTwin {
 
 	readBatches(id: number, wants: readonly Want[]): void {
 		const answer = this.#answer;
-		this.#clock.in(WRITE_MS, () => answer({ type: "batches-read", id, ...this.#read(wants) }));
+		this.#clock.after(WRITE_MS, () => answer({ type: "batches-read", id, ...this.#read(wants) }));
 	}
 
 	/** Reads as many batches as fit into one RESULT, like the real database. */

@@ -71,7 +71,7 @@ export class Liar implements Host {
 			if (chance.happens(0.02)) connections.hangUp(link, "whim");
 			else for (let count = chance.happens(0.05) ? 100 : 1; count > 0; count--) connections.send(link, this.#lie());
 		}
-		clock.in(chance.between(5, 400), () => this.#act());
+		clock.after(chance.between(5, 400), () => this.#act());
 	}
 
 	/** Sends true PRIMEs of many originators on all links at once. */
@@ -80,19 +80,19 @@ export class Liar implements Host {
 		if (!this.isUp || rounds === 0) return;
 		for (const link of this.#links)
 			for (let count = 0; count < FLOOD; count++) {
-				const envelope = { msg_forwarder: this.port, msg_originator: FIRST_LIAR + chance.whole(100, 200), msg_id: this.#messageId++ };
+				const envelope = { msg_forwarder: this.port, msg_originator: FIRST_LIAR + chance.integer(100, 200), msg_id: this.#messageId++ };
 				connections.send(link, this.#send({ msg_type: "PRIME", ...envelope, ttl: 3, data: chance.pick(TRUE) }));
 			}
-		clock.in(100, () => this.#flood(rounds - 1));
+		clock.after(100, () => this.#flood(rounds - 1));
 	}
 
 	#lie(): Received {
 		const { chance } = this.#simulation;
 		const own = { msg_forwarder: this.port, msg_originator: this.port, msg_id: this.#messageId++ };
-		const prime = { ...own, msg_type: "PRIME" as const, ttl: chance.whole(0, 64) };
-		switch (chance.whole(0, 10)) {
+		const prime = { ...own, msg_type: "PRIME" as const, ttl: chance.integer(0, 64) };
+		switch (chance.integer(0, 10)) {
 			case 0:
-				return parseMessage("]".repeat(chance.whole(1, 30)));
+				return parseMessage("]".repeat(chance.integer(1, 30)));
 			case 1:
 				return this.#send({ ...prime, data: chance.pick(REFUTED) });
 			case 2:
@@ -100,7 +100,7 @@ export class Liar implements Host {
 			case 3:
 				return this.#send({ ...prime, data: chance.pick(PLAUSIBLE), msg_originator: chance.pick(this.#victims) });
 			case 4:
-				return this.#send({ ...prime, data: chance.pick(PLAUSIBLE), msg_originator: FIRST_LIAR + chance.whole(100, 999) });
+				return this.#send({ ...prime, data: chance.pick(PLAUSIBLE), msg_originator: FIRST_LIAR + chance.integer(100, 999) });
 			case 5:
 				return this.#overheard.length === 0
 					? this.#send({ ...prime, data: 67 })
@@ -116,9 +116,9 @@ export class Liar implements Host {
 				return this.#send({ ...prime, data: chance.pick(TRUE), msg_originator, ...signature });
 			}
 			case 8:
-				return this.#send({ ...own, msg_type: "PONG", msg_id: chance.whole(0, 5), ttl: 9, data: null });
+				return this.#send({ ...own, msg_type: "PONG", msg_id: chance.integer(0, 5), ttl: 9, data: null });
 			default:
-				return this.#send({ ...prime, data: chance.pick(PLAUSIBLE), msg_originator_addr: `127.0.0.1:${chance.whole(1, 65_535)}` });
+				return this.#send({ ...prime, data: chance.pick(PLAUSIBLE), msg_originator_addr: `127.0.0.1:${chance.integer(1, 65_535)}` });
 		}
 	}
 

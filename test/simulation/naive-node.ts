@@ -2,7 +2,7 @@
 import type { SimulationDependencies } from "./daemon-twin.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
-import { PING_EVERY_MS } from "../../src/protocol/base/limits.ts";
+import { PING_INTERVAL_MS } from "../../src/protocol/base/limits.ts";
 import type { AnyMessage, PrimeMessage } from "../../src/protocol/messages/kinds.ts";
 import { parseMessage, type Received } from "../../src/protocol/messages/parse.ts";
 
@@ -66,7 +66,7 @@ export class NaiveNode implements Host {
 		for (const address of this.#peers)
 			if (!linked.has(Number(address.slice(address.lastIndexOf(":") + 1)))) connections.dial(this, address);
 		for (const [link, peer] of this.#links) if (peer !== null) this.#probe(link, "PING");
-		clock.in(PING_EVERY_MS, () => this.#ping());
+		clock.after(PING_INTERVAL_MS, () => this.#ping());
 	}
 
 	#probe(link: number, msg_type: "PING" | "PONG"): void {

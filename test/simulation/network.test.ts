@@ -5,7 +5,7 @@ import type { NetworkOptions } from "./network.ts";
 import { seedsOf } from "./seeds.ts";
 import { commandOf, failure, planOf } from "./storm.ts";
 import { failedStorms } from "./storms.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { isLong } from "../long.ts";
 
 const seeds = seedsOf(10, 50);
@@ -45,14 +45,14 @@ describe("a network", () => {
 	it("of four nodes that each know only the previous one is fully connected and agrees within 30 s", () => {
 		for (const seed of seeds) {
 			live({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
-				for (const daemon of network.daemons) network.clock.in(network.chance.between(0, 2_000), () => daemon.up());
+				for (const daemon of network.daemons) network.clock.after(network.chance.between(0, 2_000), () => daemon.up());
 				network.clock.runUntil(32_000);
 				for (const { node } of network.daemons) expect(node.base.peers.linked()).toHaveLength(3);
 				for (const daemon of network.daemons) daemon.findNoMore();
 				network.clock.runUntil(40_000);
 				const { exponent } = network.agree();
 				expect(exponent).toBeGreaterThan(13);
-				expect(isKnown(exponent)).toBe(true);
+				expect(isKnownMersenne(exponent)).toBe(true);
 			});
 		}
 	});
@@ -83,7 +83,7 @@ describe("a network", () => {
 				network.clock.runUntil(55_000);
 				victim.up();
 				network.clock.runUntil(60_000);
-				for (const { node } of others) expect(node.links.to(victim.port)).toBeDefined();
+				for (const { node } of others) expect(node.links.linkTo(victim.port)).toBeDefined();
 			});
 		}
 	});

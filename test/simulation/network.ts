@@ -1,6 +1,6 @@
 // Simulates a network in virtual time from one seed: first with failures, and then without, when all nodes must agree.
 import { strict as assert } from "node:assert";
-import { Chance } from "../../src/simulation/random.ts";
+import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { DaemonTwin } from "./daemon-twin.ts";
 import type { DaemonTwinOptions, SimulationDependencies } from "./daemon-twin.ts";
@@ -11,7 +11,7 @@ import { FAULTS, happen } from "./troubles.ts";
 import type { Trouble } from "./troubles.ts";
 import { Connections } from "./connections.ts";
 import { residueOf } from "./residues.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { primesBetween } from "../search/primes.ts";
 
 export interface NetworkOptions {
@@ -34,7 +34,7 @@ const FIRST_PORT = 5_001;
 
 export class Network {
 	readonly clock = new Clock();
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 	daemons: DaemonTwin[] = [];
 	readonly #options: NetworkOptions;
@@ -46,7 +46,7 @@ export class Network {
 
 	constructor(options: NetworkOptions) {
 		this.#options = options;
-		this.chance = new Chance(options.seed);
+		this.chance = new SeededRandom(options.seed);
 		// Half of the seeds simulate nodes on one machine, the others nodes on many machines that advertise their addresses.
 		this.#isLocal = options.seed % 2 === 0;
 		this.connections = new Connections(this.clock, this.chance, this.#isLocal);
@@ -63,7 +63,7 @@ export class Network {
 		const { isChain, largestTestable, searchOptions, twin } = this.#options;
 		const index = this.#nodes++;
 		const before = daemons.slice(-1).map(({ port }) => this.#address(port - FIRST_PORT));
-		const another = index > 1 && !isChain ? [this.#address(chance.whole(0, index - 2))] : [];
+		const another = index > 1 && !isChain ? [this.#address(chance.integer(0, index - 2))] : [];
 		const advertise = this.#isLocal ? null : this.#address(index);
 		const daemon = new DaemonTwin(
 			{ id: FIRST_PORT + index, peers: [...before, ...another], advertise, largestTestable, ...searchOptions, ...twin },
@@ -92,7 +92,7 @@ export class Network {
 	suffer(forMs: number, troubles: readonly Trouble[] = FAULTS): void {
 		const { chance, clock, connections } = this;
 		const ports = [...this.daemons, ...this.#naive].map(({ port }) => port);
-		connections.mostDelayMs = chance.pick([5, 50, 1_000]);
+		connections.maxDelayMs = chance.pick([5, 50, 1_000]);
 		this.#liars = Array.from({ length: this.#options.liars }, (_, index) => new Liar(FIRST_LIAR + index, ports, this.#simulation));
 		const end = clock.now + forMs;
 		while (clock.now < end) {
@@ -105,7 +105,7 @@ export class Network {
 	/** Ends all failures, and lets no node find more primes. The liars stay. */
 	mend(): void {
 		this.connections.silent.clear();
-		this.connections.mostDelayMs = 20;
+		this.connections.maxDelayMs = 20;
 		for (const daemon of this.daemons) {
 			daemon.ledger.isFull = false;
 			daemon.up();
@@ -139,7 +139,7 @@ export class Network {
 			}
 			for (const exponent of primesBetween(from, to + 1)) {
 				const state = evidence.knowledge.state(exponent);
-				const right = isKnown(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				const right = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
 				assert(right.includes(state), `${port} says ${state} of M${exponent}`);
 				for (const { res64 } of evidence.knowledge.records(exponent)) assert(res64 === null || res64 === residueOf(exponent));
 			}
@@ -158,7 +158,7 @@ export class Network {
 		assert.equal(new Set(views).size, 1, `no agreement: ${views.join(", ")}`);
 		for (const [pair, count] of this.connections.pairs()) assert.equal(count, 1, `${count} links for ${pair}`);
 		for (const { node } of this.daemons)
-			for (const link of node.links.values()) assert(link.peer !== null && node.links.to(link.peer) === link, "a link is left over");
+			for (const link of node.links.values()) assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
 		for (const [index, { node, port }] of this.daemons.entries()) {
 			const before = this.daemons[index - 1];
 			if (before !== undefined) assert(node.base.peers.has(before.port), `${port} has lost its configured peer`);

@@ -40,7 +40,7 @@ export class ProofTwin {
 	read(id: number, hash: string, at: number): void {
 		const { clock, answer } = this.#dependencies;
 		const bytes = (this.files.get(hash) ?? "").slice(base64Length(at), base64Length(at + PROOF_PIECE_BYTES));
-		clock.in(READ_MS, () => answer({ type: "piece-read", id, bytes }));
+		clock.after(READ_MS, () => answer({ type: "piece-read", id, bytes }));
 	}
 
 	keep(hash: string, at: number, bytes: string): void {
@@ -55,7 +55,7 @@ export class ProofTwin {
 		let verdict: ProofVerdict = isTrue ? { type: "holds", res64 } : { type: "false" };
 		if (hashOf(file) !== hash) verdict = { type: "wrong-file" };
 		if (verdict.type === "holds" && this.#coming.delete(hash)) this.files.set(hash, file);
-		clock.in(CHECK_MS, () => answer({ type: "proof-checked", exponent, verdict }));
+		clock.after(CHECK_MS, () => answer({ type: "proof-checked", exponent, verdict }));
 	}
 
 	drop(hash: string): void {

@@ -1,19 +1,19 @@
 // Simulated residues: those that every correct engine computes, and false ones.
-import type { Chance } from "../../src/simulation/random.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 
 /** The residue of a Lucas-Lehmer test. */
 export function residueOf(exponent: number): string {
-	return isKnown(exponent) ? "0000000000000000" : digits(exponent, 0, "1");
+	return isKnownMersenne(exponent) ? "0000000000000000" : digits(exponent, 0, "1");
 }
 
 /** The residue of a PRP test. */
 export function prpResidueOf(exponent: number): string {
-	return isKnown(exponent) ? "0000000000000001" : digits(exponent, 7, "3");
+	return isKnownMersenne(exponent) ? "0000000000000001" : digits(exponent, 7, "3");
 }
 
-export function falseResidue(exponent: number, chance: Chance): string {
-	return digits(exponent, chance.whole(100, 1e9), "2");
+export function falseResidue(exponent: number, chance: SeededRandom): string {
+	return digits(exponent, chance.integer(100, 1e9), "2");
 }
 
 function digits(exponent: number, more: number, first: string): string {

@@ -1,6 +1,6 @@
 // A model of how one message spreads among many nodes, by each of the protocol's three methods: how far, how fast, and how many copies each node
 // receives. Links have a latency of 10 to 150 ms.
-import type { Chance } from "../../src/simulation/random.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 
 export interface Method {
@@ -29,7 +29,7 @@ export interface Spread {
 	readonly copies: number;
 }
 
-export function spread(graph: readonly (readonly number[])[], method: Method, chance: Chance): Spread {
+export function spread(graph: readonly (readonly number[])[], method: Method, chance: SeededRandom): Spread {
 	const clock = new Clock();
 	const hadAt = new Map<number, number>();
 	/** The nodes that sent the message to each node before it forwarded it. It is not sent back to them. */
@@ -42,12 +42,12 @@ export function spread(graph: readonly (readonly number[])[], method: Method, ch
 		hadAt.set(node, clock.now);
 		senders.set(node, new Set([from]));
 		if (hop >= method.hops) return;
-		clock.in(from < 0 ? 0 : method.collectedForMs, () => {
+		clock.after(from < 0 ? 0 : method.collectedForMs, () => {
 			const partners = graph[node]!.filter((partner) => !senders.get(node)!.has(partner));
 			for (let count = 0; count < method.fanout && partners.length > 0; count++) {
 				const [partner] = partners.splice(Math.floor(chance.next() * partners.length), 1) as [number];
 				sent++;
-				clock.in(method.transits * transitMs(), () => have(partner, node, hop + 1));
+				clock.after(method.transits * transitMs(), () => have(partner, node, hop + 1));
 			}
 		});
 	};
@@ -65,7 +65,12 @@ export function spread(graph: readonly (readonly number[])[], method: Method, ch
 }
 
 /** The time until the comparisons have reached the rest. Each node compares at its own time, and afterwards both have the message if one had it. */
-function compared(graph: readonly (readonly number[])[], hadAt: ReadonlyMap<number, number>, everyMs: number, chance: Chance): number {
+function compared(
+	graph: readonly (readonly number[])[],
+	hadAt: ReadonlyMap<number, number>,
+	everyMs: number,
+	chance: SeededRandom,
+): number {
 	const enough = 0.999 * graph.length;
 	const have = new Set(hadAt.keys());
 	if (have.size >= enough) return [...hadAt.values()][Math.ceil(enough) - 1]!;

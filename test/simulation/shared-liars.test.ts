@@ -27,9 +27,9 @@ class Share {
 	constructor({ clock }: SharedNetwork, liar: DaemonTwin, honest: readonly DaemonTwin[]) {
 		const look = (): void => {
 			for (const { core } of honest) this.#look(clock.now, core.shared!, liar.key);
-			clock.in(5_000, look);
+			clock.after(5_000, look);
 		};
-		clock.in(5_000, look);
+		clock.after(5_000, look);
 	}
 
 	get later(): number {
@@ -140,9 +140,9 @@ describe("one dishonest node among eight honest ones", () => {
 			liar.haste = 100;
 			const renew = (): void => {
 				liar.changeKey();
-				clock.in(60_000, renew);
+				clock.after(60_000, renew);
 			};
-			clock.in(60_000, renew);
+			clock.after(60_000, renew);
 		});
 	});
 

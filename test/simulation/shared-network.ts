@@ -1,8 +1,8 @@
 // Simulates a network of nodes with a shared search, in virtual time and from one seed.
 import { strict as assert } from "node:assert";
-import { Chance } from "../../src/simulation/random.ts";
+import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { DaemonTwin } from "./daemon-twin.ts";
 import { prpResidueOf, residueOf } from "./residues.ts";
 import { Connections } from "./connections.ts";
@@ -33,7 +33,7 @@ const FIRST_PORT = 5_001;
 
 export class SharedNetwork {
 	readonly clock = new Clock();
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 	readonly daemons: readonly DaemonTwin[];
 	readonly #options: SharedNetworkOptions;
@@ -41,12 +41,12 @@ export class SharedNetwork {
 	constructor(options: SharedNetworkOptions) {
 		const { seed, nodes, from, to, spread = 1, degree = 3, isWatched = true, isProving = () => false } = options;
 		this.#options = options;
-		this.chance = new Chance(seed);
+		this.chance = new SeededRandom(seed);
 		this.connections = new Connections(this.clock, this.chance, true);
 		const simulation = { clock: this.clock, chance: this.chance, connections: this.connections };
 		this.daemons = Array.from({ length: nodes }, (_, index) => {
 			const known = Array.from({ length: Math.min(degree, index) }, (_each, link) =>
-				link === 0 ? index - 1 : this.chance.whole(0, index - 1),
+				link === 0 ? index - 1 : this.chance.integer(0, index - 1),
 			);
 			const peers = [...new Set(known)].map((other) => `127.0.0.1:${FIRST_PORT + other}`);
 			const seconds = options.secondsPerTest / spread ** this.chance.next();
@@ -68,7 +68,7 @@ export class SharedNetwork {
 	/** Starts all nodes within this time. */
 	start(withinMs = 1_000): void {
 		if (this.#options.isAcquainted) this.#acquaint();
-		for (const daemon of this.daemons) this.clock.in(this.chance.between(0, withinMs), () => daemon.up());
+		for (const daemon of this.daemons) this.clock.after(this.chance.between(0, withinMs), () => daemon.up());
 		this.run(withinMs + 1);
 	}
 
@@ -79,7 +79,7 @@ export class SharedNetwork {
 	/** Runs until all of these nodes report that the range is finished. Returns the time. */
 	untilSettled(mostMs: number, daemons: readonly DaemonTwin[] = this.daemons): number {
 		const end = this.clock.now + mostMs;
-		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isSettled)) {
+		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isFinished)) {
 			const frontiers = daemons.map(({ core }) => core.shared!.evidence.knowledge.frontier);
 			assert(this.clock.now < end, `not settled: ${frontiers.join(" ")}`);
 			this.run(100);
@@ -110,7 +110,7 @@ export class SharedNetwork {
 			const { knowledge } = core.shared!.evidence;
 			for (const exponent of primesBetween(from, to! + 1)) {
 				const state = knowledge.state(exponent);
-				const right = isKnown(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				const right = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
 				assert(right.includes(state), `${port} says ${state} of M${exponent}`);
 				if (state !== "tested" && state !== "double-checked") continue;
 				const { trust } = core.shared!.evidence;

@@ -7,7 +7,7 @@ import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import type { SharedNetworkOptions } from "./shared-network.ts";
 import { residueOf } from "./residues.ts";
-import { isKnown } from "../../src/search/exponents.ts";
+import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { knownPrimes } from "../search/primes.ts";
 
 const DAY_MS = 86_400_000;
@@ -85,7 +85,7 @@ describe("nodes that search together", () => {
 				network.run(40_000);
 				const largest = network.daemons.map(({ node }) => `${node.base.primes.largest.exponent} by ${node.base.primes.largest.finder}`);
 				expect(new Set(largest).size).toBe(1);
-				expect(isKnown(network.daemons[0]!.node.base.primes.largest.exponent)).toBe(true);
+				expect(isKnownMersenne(network.daemons[0]!.node.base.primes.largest.exponent)).toBe(true);
 			});
 		}
 	});

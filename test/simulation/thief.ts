@@ -54,7 +54,7 @@ export class Thief extends HostilePeer {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
 			if (blocks.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
-			if (this.#finds.size > 0) this.simulation.clock.in(blocks.length > 0 ? LEASE_FIRST_MS : 0, () => this.#claim(link, largest));
+			if (this.#finds.size > 0) this.simulation.clock.after(blocks.length > 0 ? LEASE_FIRST_MS : 0, () => this.#claim(link, largest));
 		}
 	}
 

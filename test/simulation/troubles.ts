@@ -1,5 +1,5 @@
 // All failures of a simulated network, by name. A plan (storm.ts) uses some of them, and is reduced by leaving some out.
-import type { Chance } from "../../src/simulation/random.ts";
+import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { DaemonTwin } from "./daemon-twin.ts";
 import type { Connections } from "./connections.ts";
@@ -7,7 +7,7 @@ import { SUSPENDED_MS, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts"
 
 export interface Scene {
 	readonly clock: Clock;
-	readonly chance: Chance;
+	readonly chance: SeededRandom;
 	readonly connections: Connections;
 	readonly daemons: readonly DaemonTwin[];
 	/** The node that is affected. */
@@ -42,7 +42,7 @@ const TROUBLES = {
 	},
 	mend: ({ connections }) => connections.silent.clear(),
 	/** All messages are delayed, by up to some seconds. */
-	clog: ({ connections, chance }) => void (connections.mostDelayMs = chance.pick([5, 50, 1_000, 4_000])),
+	clog: ({ connections, chance }) => void (connections.maxDelayMs = chance.pick([5, 50, 1_000, 4_000])),
 	/** The process is suspended. */
 	stall: ({ daemon, chance }) => daemon.stall(chance.between(100, 15_000)),
 	/** A message of a peer arrives just when the peer has been silent for too long, and while the process is suspended for a moment. */

@@ -58,8 +58,8 @@ export class NoisyPeers {
 	#chatter(port: number, id: number): Promise<void> {
 		return this.#with(port, id, async (peer) => {
 			for (; !peer.isClosed && !this.#isOver; await sleep(EACH_MS)) {
-				for (let count = 0; count < PINGS; count++) peer.say("PING");
-				for (let count = 0; count < PRIMES; count++) peer.say("PRIME", this.#inAName(TRUE));
+				for (let count = 0; count < PINGS; count++) peer.send("PING");
+				for (let count = 0; count < PRIMES; count++) peer.send("PRIME", this.#inAName(TRUE));
 				// The answers are not read.
 				peer.received.length = 0;
 			}
@@ -67,14 +67,14 @@ export class NoisyPeers {
 	}
 
 	#claim(): Promise<void> {
-		return this.#with(this.#nextPort(), FIRST_ID + 50, async (peer) => void peer.say("PRIME", this.#inAName(PLAUSIBLE)));
+		return this.#with(this.#nextPort(), FIRST_ID + 50, async (peer) => void peer.send("PRIME", this.#inAName(PLAUSIBLE)));
 	}
 
 	#visit(): Promise<void> {
 		const turn = this.#turn;
 		return this.#with(this.#nextPort(), FIRST_ID + 100 + (turn % 1_000), async (peer) => {
 			if (turn % 3 === 0) peer.write("GET / HTTP/1.1\r\n\r\n");
-			else if (turn % 3 === 1) peer.say("PING");
+			else if (turn % 3 === 1) peer.send("PING");
 			await sleep(EACH_MS);
 		});
 	}
@@ -84,7 +84,7 @@ export class NoisyPeers {
 		return this.#with(this.#nextPort(), FIRST_ID + 60, async (peer) => {
 			peer.socket.pause();
 			for (let turn = 0; turn < 100 && !peer.isClosed && !this.#isOver; turn++, await sleep(EACH_MS))
-				for (let count = 0; count < 200; count++) peer.say("PING");
+				for (let count = 0; count < 200; count++) peer.send("PING");
 		});
 	}
 

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LedgerError } from "../../src/storage/ledger.ts";
-import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
+import { StorageError } from "../../src/storage/types.ts";
+import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { seeded } from "../engine/reference.ts";
@@ -25,7 +25,7 @@ describe("a damaged database", () => {
 	let path = "";
 	const reports: string[] = [];
 	// The same code runs with and without a thread, and starting one takes most of the time of these tests.
-	const open = (): Promise<Ledger> => openLedger({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
+	const open = (): Promise<NodeDatabase> => openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
 	const aside = async (): Promise<string[]> => (await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
 
 	beforeEach(async () => {
@@ -40,7 +40,7 @@ describe("a damaged database", () => {
 		const maker = new JournalMaker();
 		const batches = maker.batches(40, 30);
 		const ledger = await open();
-		await ledger.keep({ batches });
+		await ledger.write({ batches });
 		await ledger.close();
 		return { key: maker.key, batches };
 	}
@@ -57,7 +57,7 @@ describe("a damaged database", () => {
 		expect(reports).toEqual([
 			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`)),
 		]);
-		await ledger.keep({ lease: leaseOf(1), batches: batches.slice(kept) });
+		await ledger.write({ lease: leaseOf(1), batches: batches.slice(kept) });
 		await ledger.close();
 		const again = await open();
 		expect(again.restored).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
@@ -164,7 +164,7 @@ describe("a damaged database", () => {
 		const ledger = await open();
 		expect(ledger.restored).toMatchObject({ journals: [{ key, seq: 40 }] });
 		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
-		await ledger.keep({ lease: leaseOf(1) });
+		await ledger.write({ lease: leaseOf(1) });
 		await ledger.close();
 		expect(reports).toEqual([]);
 	});
@@ -190,7 +190,7 @@ describe("a damaged database", () => {
 		await writeFile(path, bytes);
 		const ledger = await open();
 		expect(reports).toEqual([]);
-		const damage = { name: "LedgerError", code: "damaged", message: expect.stringContaining(`batch 21 of ${key}`) };
+		const damage = { name: "StorageError", code: "damaged", message: expect.stringContaining(`batch 21 of ${key}`) };
 		await expect(ledger.records(() => undefined)).rejects.toMatchObject(damage);
 		expect(await batchesOf(ledger, key, 1, 20)).toHaveLength(20);
 		await expect(batchesOf(ledger, key, 15)).rejects.toMatchObject(damage);
@@ -216,7 +216,7 @@ describe("a damaged database", () => {
 	});
 
 	async function read(key: string, batches: readonly HashedBatch[], hint: string): Promise<"good" | "moved" | "damaged"> {
-		let ledger: Ledger | undefined;
+		let ledger: NodeDatabase | undefined;
 		try {
 			ledger = await open();
 			const { journals } = ledger.restored;
@@ -233,7 +233,7 @@ describe("a damaged database", () => {
 			expect(found, hint).toEqual(batches.map(({ batch }) => batch));
 			return "good";
 		} catch (error) {
-			if (!(error instanceof LedgerError)) throw error;
+			if (!(error instanceof StorageError)) throw error;
 			expect(["damaged", "newer"], hint).toContain(error.code);
 			expect(existsSync(path), hint).toBe(true);
 			return "damaged";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { batchText } from "../../src/search/batch.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { seeded } from "../engine/reference.ts";
@@ -30,7 +30,7 @@ describe("a database whose process ends", () => {
 
 	/** Checks that every acknowledged batch exists, and that no journal has a gap. */
 	async function expectKept(acknowledged: readonly string[]): Promise<number> {
-		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong });
+		const ledger = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong });
 		const hashes = new Map<string, string[]>();
 		for (const { key, seq } of ledger.restored.journals) {
 			const batches = await batchesOf(ledger, key, 1, seq + 1);
@@ -68,11 +68,11 @@ describe("a database whose process ends", () => {
 	});
 
 	it("unlocks the folder even if its caller throws an error", async () => {
-		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
-		await ledger.keep({ lease: leaseOf(1) });
-		const kept = ledger.keep({ primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }] });
+		const ledger = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
+		await ledger.write({ lease: leaseOf(1) });
+		const kept = ledger.write({ primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }] });
 		await expect(kept).rejects.toThrow("cannot store TEXT value");
-		await expect(ledger.keep({ lease: leaseOf(2) })).rejects.toThrow("cannot store TEXT value");
+		await expect(ledger.write({ lease: leaseOf(2) })).rejects.toThrow("cannot store TEXT value");
 		await expect(batchesOf(ledger, "key")).rejects.toThrow("cannot store TEXT value");
 		await ledger.close();
 		expect(await expectKept([])).toBe(1);
@@ -92,7 +92,7 @@ describe("a database whose process ends", () => {
 		const kept = child.lines.filter((line) => line.startsWith("kept "));
 		await child.kill();
 		await expectKept(kept);
-		const ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line) });
+		const ledger = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 		expect(ledger.restored.journals[0]?.seq).toBe(kept.length);
 		// Each change consists of a batch and a prime, which are stored together or not at all.
 		expect(ledger.restored.primes).toHaveLength(kept.length);

@@ -4,7 +4,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { lockFolder } from "../../src/storage/data-folder.ts";
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { isLong } from "../long.ts";
 import { Child } from "./child.ts";
 
@@ -42,7 +42,7 @@ describe("the lock of a data folder", () => {
 		for (let round = 0; round < (isLong ? 3 : 1); round++) {
 			const child = start();
 			await child.line("locked");
-			const refused = openLedger({ folder, onReport: (line) => expect.unreachable(line) });
+			const refused = openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 			await expect(refused).rejects.toMatchObject({ code: "in-use", message: expect.stringContaining(`process ${child.pid}`) });
 			await child.kill();
 			lockFolder(folder).release();
@@ -69,8 +69,8 @@ describe("the lock of a data folder", () => {
 		const unusable = [join(folder, "a file"), join(folder, "a file", "below")];
 		if (process.platform === "linux") unusable.push("/proc/nope", "/proc/nope/below", "/proc");
 		for (const path of unusable)
-			await expect(openLedger({ folder: path, onReport: (line) => expect.unreachable(line) }), path).rejects.toMatchObject({
-				name: "LedgerError",
+			await expect(openNodeDatabase({ folder: path, onReport: (line) => expect.unreachable(line) }), path).rejects.toMatchObject({
+				name: "StorageError",
 				code: "unusable",
 				message: expect.stringMatching(/^cannot (use|lock) the data folder: [^\n]+$/),
 			});

@@ -13,7 +13,7 @@ describe("a node's identity", () => {
 	let path = "";
 	const reports: string[] = [];
 	const open = (): Identity => openIdentity({ folder, onReport: (line) => reports.push(line) });
-	const refused = (message: string) => expect.objectContaining({ name: "LedgerError", message: expect.stringContaining(message) });
+	const refused = (message: string) => expect.objectContaining({ name: "StorageError", message: expect.stringContaining(message) });
 
 	beforeEach(async () => {
 		folder = join(await mkdtemp(join(tmpdir(), "identity-")), "made by it");

@@ -4,7 +4,7 @@ import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.
 import type { Want } from "../../src/search/payloads.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 import type { StoredLease } from "../../src/search/shared/events.ts";
-import type { Ledger } from "../../src/storage/open-ledger.ts";
+import type { NodeDatabase } from "../../src/storage/node-database.ts";
 
 export class JournalMaker {
 	readonly key: string;
@@ -36,7 +36,7 @@ export class JournalMaker {
 }
 
 /** Returns the batches of a journal from a number on. */
-export async function batchesOf(ledger: Ledger, key: string, from = 1, count = 1_000): Promise<Batch[]> {
+export async function batchesOf(ledger: NodeDatabase, key: string, from = 1, count = 1_000): Promise<Batch[]> {
 	const found: Batch[] = [];
 	for (let wants: readonly Want[] = [[key, from, count]]; wants.length > 0;) {
 		const { batches, remaining: left } = await ledger.batches(wants);

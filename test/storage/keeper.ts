@@ -1,13 +1,13 @@
 // Stores batches of two journals until it is killed, several at the same time, and prints each as soon as it is acknowledged.
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { JournalMaker, leaseOf } from "./journal-maker.ts";
 
-const ledger = await openLedger({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
+const ledger = await openNodeDatabase({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
 const makers = [new JournalMaker(), new JournalMaker()];
 
 async function keep(at: number): Promise<void> {
 	const batches = makers.flatMap((maker) => maker.batches(1, at % 7 === 0 ? 400 : 5));
-	await ledger.keep({ batches, lease: leaseOf(at) }, { durable: at % 3 > 0 });
+	await ledger.write({ batches, lease: leaseOf(at) }, { durable: at % 3 > 0 });
 	for (const { batch, hash } of batches) console.log(`kept ${batch.key} ${batch.seq} ${hash}`);
 	console.log(`lease ${at}`);
 }

@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 import { isLong } from "../long.ts";
 import { JournalMaker, residue } from "./journal-maker.ts";
 
 describe("a reader of a node database", () => {
 	let folder = "";
-	let ledger: Ledger | undefined;
+	let ledger: NodeDatabase | undefined;
 
 	beforeEach(async () => {
 		folder = await mkdtemp(join(tmpdir(), "ledger-"));
@@ -20,18 +20,18 @@ describe("a reader of a node database", () => {
 		await ledger?.close();
 		await rm(folder, { recursive: true });
 	});
-	const open = async (): Promise<Ledger> =>
-		(ledger = await openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
+	const open = async (): Promise<NodeDatabase> =>
+		(ledger = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
 
 	it("streams all batches while a daemon writes, including new ones", async () => {
 		const writer = await open();
 		const maker = new JournalMaker();
 		const batches = maker.batches(100);
-		await writer.keep({ batches });
-		const reader = new LedgerReader(folder);
+		await writer.write({ batches });
+		const reader = new DatabaseReader(folder);
 		const found = [];
 		for (const batch of reader.batches()) {
-			if (found.length === 10) await writer.keep({ batches: maker.batches(100) });
+			if (found.length === 10) await writer.write({ batches: maker.batches(100) });
 			found.push(batch);
 		}
 		reader.close();
@@ -43,9 +43,9 @@ describe("a reader of a node database", () => {
 	it("reads a closed database, and returns only the batches of a range and a key", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const writer = await open();
-		await writer.keep({ batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])] });
+		await writer.write({ batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])] });
 		await writer.close();
-		const reader = new LedgerReader(folder);
+		const reader = new DatabaseReader(folder);
 		const first = (range: Parameters<typeof reader.batches>[0]) => [...reader.batches(range)].map(({ records }) => records[0]?.[0]);
 		expect(first({})).toEqual([500, 300, 700]);
 		expect(first({ from: 100, to: 100 })).toEqual([500]);
@@ -56,16 +56,16 @@ describe("a reader of a node database", () => {
 	});
 
 	it("explains if there is no database, or none that it can read", async () => {
-		expect(() => new LedgerReader(folder)).toThrow(`there is no database in ${folder}`);
+		expect(() => new DatabaseReader(folder)).toThrow(`there is no database in ${folder}`);
 		await (await open()).close();
 		const path = join(folder, "ledger.sqlite");
 		const good = await readFile(path);
 		await writeFile(path, good.fill(0x55, 0, 100));
-		expect(() => new LedgerReader(folder)).toThrow(expect.objectContaining({ name: "LedgerError", code: "damaged" }));
+		expect(() => new DatabaseReader(folder)).toThrow(expect.objectContaining({ name: "StorageError", code: "damaged" }));
 		await rm(path);
 		const database = new DatabaseSync(path);
 		database.exec("PRAGMA user_version = 99");
 		database.close();
-		expect(() => new LedgerReader(folder)).toThrow(expect.objectContaining({ code: "newer" }));
+		expect(() => new DatabaseReader(folder)).toThrow(expect.objectContaining({ code: "newer" }));
 	});
 });

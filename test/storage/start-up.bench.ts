@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
@@ -16,16 +16,16 @@ const SHAPES = [
 const onReport = (line: string): void => console.log(line);
 
 async function fill(folder: string, { journals, batches, recordsEach }: (typeof SHAPES)[number]): Promise<void> {
-	const ledger = await openLedger({ folder, onReport });
+	const ledger = await openNodeDatabase({ folder, onReport });
 	for (let made = 0; made < journals; made++)
-		await ledger.keep({ batches: new JournalMaker().batches(batches / journals, recordsEach) }, { durable: false });
+		await ledger.write({ batches: new JournalMaker().batches(batches / journals, recordsEach) }, { durable: false });
 	await ledger.close();
 }
 
 async function measure(folder: string): Promise<void> {
 	const bare = process.memoryUsage.rss();
 	const start = performance.now();
-	const ledger = await openLedger({ folder, onReport });
+	const ledger = await openNodeDatabase({ folder, onReport });
 	const opened = performance.now();
 	let [records, longest] = [0, 0];
 	await ledger.records((chunk) => {

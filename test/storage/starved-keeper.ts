@@ -1,16 +1,16 @@
 // Stores batches until the disk is full, tries once more, and after a line on stdin stores everything that was refused.
 import { once } from "node:events";
-import { type LedgerError } from "../../src/storage/ledger.ts";
-import { openLedger } from "../../src/storage/open-ledger.ts";
+import { type StorageError } from "../../src/storage/types.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
-const ledger = await openLedger({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
+const ledger = await openNodeDatabase({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
 const maker = new JournalMaker();
 
 async function keep(hashed: HashedBatch): Promise<void> {
 	const { batch, hash } = hashed;
-	await ledger.keep({ batches: [hashed], primes: [{ exponent: batch.seq, finder: 1, message: null, isTested: true }] });
+	await ledger.write({ batches: [hashed], primes: [{ exponent: batch.seq, finder: 1, message: null, isTested: true }] });
 	console.log(`kept ${batch.key} ${batch.seq} ${hash}`);
 }
 
@@ -21,10 +21,10 @@ try {
 		[refused] = maker.batches(1, 500);
 	}
 } catch (error) {
-	const { code, message } = error as LedgerError;
+	const { code, message } = error as StorageError;
 	console.log(`refused ${code} ${message}`);
 }
-await keep(refused!).catch((error: LedgerError) => console.log(`refused again ${error.code}`));
+await keep(refused!).catch((error: StorageError) => console.log(`refused again ${error.code}`));
 await once(process.stdin, "data");
 await keep(refused!);
 await keep(maker.batches(1, 500)[0]!);

@@ -6,12 +6,12 @@ import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/http/serve.ts";
-import { Ground } from "../end-to-end/ground.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
-const ground = new Ground();
+const bed = new TestBed();
 const RIGHT = readFileSync(new URL("../lab/judge/solutions/respond.ts", import.meta.url), "utf8")
 	.replace(/^import type.*\n/m, "")
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
@@ -41,13 +41,13 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	};
 
 	beforeAll(async () => {
-		expect((await ground.run(["page", file]).ended).code).toBe(0);
+		expect((await bed.run(["page", file]).ended).code).toBe(0);
 		browser = await launch();
 		page = await open();
 	});
 	afterAll(async () => {
 		await browser?.close();
-		await ground.close();
+		await bed.close();
 		rmSync(folder, { recursive: true });
 	});
 

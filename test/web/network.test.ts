@@ -4,7 +4,7 @@ import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geomet
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
 import { summarise } from "../../src/web/model/routine-messages.ts";
-import { longTest, readLine, readState, stageWords } from "../../src/http/reading.ts";
+import { longTest, readLine, readState, stageVerb } from "../../src/http/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
 const NONSENSE: readonly unknown[] = [null, 5, "x", [], [[]], {}, { peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" }];
@@ -170,7 +170,7 @@ describe("a primality test", () => {
 	test("is shown if it is long, including the search for factors", () => {
 		expect(longTest(made({ done: 0.1, to_go: 2 }))).toBeUndefined();
 		const long = longTest(made({ done: 0.1, to_go: 400, stage: "TF" }))!;
-		expect([long.done, long.to_go, stageWords(long)]).toEqual([0.1, 400, "searches for a factor of"]);
+		expect([long.done, long.to_go, stageVerb(long)]).toEqual([0.1, 400, "searches for a factor of"]);
 	});
 
 	test("of an older node has the progress of its present stage", () => {

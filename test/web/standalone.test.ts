@@ -5,16 +5,16 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Ground } from "../end-to-end/ground.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-standalone-"));
 const file = join(folder, "gossip.html");
-const ground = new Ground();
-const writePage = async () => expect((await ground.run(["page", file]).ended).code).toBe(0);
+const bed = new TestBed();
+const writePage = async () => expect((await bed.run(["page", file]).ended).code).toBe(0);
 beforeAll(writePage);
 afterAll(async () => {
-	await ground.close();
+	await bed.close();
 	rmSync(folder, { recursive: true });
 });
 
@@ -22,7 +22,7 @@ test("the command overwrites an earlier page, and no other file", async () => {
 	await writePage();
 	const other = join(folder, "notes.html");
 	writeFileSync(other, "mine");
-	const refused = ground.run(["page", other]);
+	const refused = bed.run(["page", other]);
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("exists already and was not written by this command");
 });

@@ -1,8 +1,8 @@
 // The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes, the primes that they find and their logs, and redraws
 // the screen whenever one of them changes. cluster-picture.ts does the layout.
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
-import { RUMOUR } from "../../http/finds.ts";
-import type { RunningHttp } from "../../http/serve.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../lab/cluster/cluster.ts";
 import type { ClusterConditions } from "../../lab/cluster/conditions.ts";
 import { defaultName } from "../../common/node-names.ts";
@@ -20,7 +20,7 @@ const DRAW_DELAY_MS = 100;
 export interface LiveViewOptions {
 	readonly dashboard: string;
 	readonly cluster: Pick<ClusterConditions, "state" | "onChange">;
-	readonly http: Pick<RunningHttp, "history" | "nodes" | "url">;
+	readonly http: Pick<Dashboard, "history" | "nodes" | "url">;
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	/** Called when the user wants to stop the cluster. */
@@ -44,8 +44,8 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 		return { ...node, name: name ?? defaultName(node.id), state, isReachable };
 	};
 	const view = (): ClusterView => {
-		// A test broadcast travels like a prime, with the special exponent RUMOUR.
-		const finds = http.history.all.finds.filter(({ exponent }) => exponent !== RUMOUR);
+		// A test broadcast travels like a prime, with the special exponent TEST_BROADCAST_EXPONENT.
+		const finds = http.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
 		return { dashboard, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};
 	const draw = (): void => {
@@ -60,17 +60,17 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 	const subscriptions = [http.history.onChange(drawSoon), cluster.onChange(drawSoon), http.nodes.subscribe(drawSoon)];
 	draw();
 	return {
-		logged: (line) => {
+		showLogLine: (line) => {
 			const record = parseRecord(line);
 			if (record === null) log.addMessage(Date.now(), sanitize(line), "warn");
 			else log.addRecord(record);
 			drawSoon();
 		},
-		say: (text, tone = "quiet") => {
+		report: (text, tone = "quiet") => {
 			for (const line of text.split("\n")) log.addMessage(Date.now(), sanitize(line), tone);
 			drawSoon();
 		},
-		ending: () => {
+		onStopping: () => {
 			hint = "ending ...";
 			draw();
 		},

@@ -2,7 +2,7 @@
 import { SHARED_OPTIONS } from "../../config/options.ts";
 import { flagOption, optionGroup } from "../../config/reading.ts";
 import { decimal, integer, list, nodeName, path, workerCount } from "../../config/values.ts";
-import { LARGEST_FACTORED_EXPONENT } from "../../engine/limits.ts";
+import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../proof-choice.ts";
 
 /** The name of the data folder, inside the folder with worktodo.txt. */
@@ -26,7 +26,7 @@ export const WORK_OPTIONS = {
 	...optionGroup("PrimeNet, the server of GIMPS:", {
 		primenet: flagOption("let AutoPrimeNet fetch work, and send results, proofs and progress"),
 		autoprimenet: { help: "path of autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
-		"give-back": { help: "return the assignment for this exponent to the server, and exit", read: integer(3, LARGEST_FACTORED_EXPONENT) },
+		"give-back": { help: "return the assignment for this exponent to the server, and exit", read: integer(3, MAX_FACTORED_EXPONENT) },
 		workpref: { help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 4 P-1, and others", read: parseWorkPreference },
 	}),
 	...optionGroup("Pauses:", {

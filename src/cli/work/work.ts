@@ -4,14 +4,14 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
 import type { Engine, ProofOptions } from "../../engine/engine.ts";
-import { largestPower } from "../../engine/proof-power.ts";
+import { maxPower } from "../../engine/proof-power.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { defineCommand } from "../command.ts";
-import { CommandError, ignoreOutputErrors } from "../endings.ts";
+import { CommandError, ignoreOutputErrors } from "../shutdown.ts";
 import { chooseProof } from "../proof-choice.ts";
 import { withEngine } from "../with-engine.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
@@ -68,7 +68,7 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 	let resultCount = 0;
 
 	// 1. Open the folder, and find the client of GIMPS's server if it is needed.
-	const folder = new WorkFolder({ folder: dir, dataDir, signal, log, deleteSaves: (exponent) => engine.forget(exponent) });
+	const folder = new WorkFolder({ folder: dir, dataDir, signal, log, deleteSaves: (exponent) => engine.forgetFinishedTests(exponent) });
 	const client = config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, log) : undefined;
 
 	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time they start in step 4.
@@ -168,14 +168,14 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 /** Chooses the proof of a PRP test, and tells the user about it. */
 async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise<ProofOptions | undefined> {
 	const { dir, "proof-power": wanted, "proof-disk": diskGib } = config;
-	const power = wanted === null ? null : Math.min(wanted, largestPower(exponent));
+	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
 	// AutoPrimeNet uploads proofs from this folder.
 	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
 	const { proof, description } = await chooseProof({ exponent, power, diskGib, file, dataDir: join(dir, DATA_DIR) });
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`);
 	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof is made.
-	return proof && { ...proof, waitsForRoom: true };
+	return proof && { ...proof, waitsForDiskSpace: true };
 }
 
 /** Returns an assignment to the server. Throws CommandError if that fails. */

@@ -9,7 +9,7 @@ import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 import { unixSeconds } from "../system-clock.ts";
 import type { Logger } from "./log.ts";
 import { LOG_LINES, type LogName, shortKey } from "./log-lines.ts";
-import { count, MessageLog } from "./message-log.ts";
+import { increment, MessageLog } from "./message-log.ts";
 import { SearchRate } from "./search-rate.ts";
 
 /** For each kind of log line that peers can cause. Further lines are only counted. */
@@ -59,7 +59,7 @@ export class EventRecorder {
 			case "record":
 				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
 			case "dropped":
-				return count(messageLog.counts.messages_dropped, output.msg_type);
+				return increment(messageLog.counts.messages_dropped, output.msg_type);
 			// The peer on a new link has identified itself.
 			case "trust":
 				messageLog.counts.links_opened++;
@@ -88,13 +88,13 @@ export class EventRecorder {
 			const window = this.#rateWindows.get(name) ?? { startedAt: now, lines: 0 };
 			this.#rateWindows.set(name, window);
 			window.lines++;
-			if (window.lines > MAX_LINES_PER_MINUTE) return count(this.messageLog.counts.log_lines_dropped, "too many of a kind");
+			if (window.lines > MAX_LINES_PER_MINUTE) return increment(this.messageLog.counts.log_lines_dropped, "too many of a kind");
 		}
 		this.#log[level]<object>(facts, text);
 	}
 
 	onConnectionRefused(host: string, reason: string): void {
-		count(this.messageLog.counts.connections_refused, reason);
+		increment(this.messageLog.counts.connections_refused, reason);
 		const source = sourceOf(host);
 		const warnedAt = this.#wrongKeyWarnings.get(source) ?? Number.NEGATIVE_INFINITY;
 		const shouldWarn = KEY_REASONS.has(reason) && this.#now() - warnedAt >= WRONG_KEY_WARNING_INTERVAL_MS;
@@ -113,7 +113,7 @@ export class EventRecorder {
 	}
 
 	#recordViolation(peer: number | null, { hint: _hint, ...details }: { readonly code: string; readonly hint?: unknown }): void {
-		count(this.messageLog.counts.faults, details.code);
+		increment(this.messageLog.counts.faults, details.code);
 		const error = Object.values(details).join(" ");
 		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
 	}

@@ -4,7 +4,7 @@ import { fstatSync } from "node:fs";
 import { isatty } from "node:tty";
 import pino, { type Logger } from "pino";
 import { attempt } from "../../common/attempt.ts";
-import { lineWriter, unlessNobodyReads } from "../../platform/line-file.ts";
+import { lineWriter, ignoreClosedPipe } from "../../platform/line-file.ts";
 import { LOG_LINES } from "./log-lines.ts";
 
 export type { Logger };
@@ -76,7 +76,7 @@ function openOutput(onLost: () => void, onRecovered: () => void): Output {
 /** Uses process.stdout, which writes from the event loop. A background thread that waits for the reader would keep the process from exiting. */
 function openPipe(onLost: () => void, onRecovered: () => void): Output {
 	const { stdout } = process;
-	stdout.on("error", unlessNobodyReads).on("drain", onRecovered);
+	stdout.on("error", ignoreClosedPipe).on("drain", onRecovered);
 	return {
 		write: (line) => {
 			if (stdout.writableLength > MAX_BUFFERED_BYTES || !stdout.writable) onLost();
@@ -96,7 +96,7 @@ function openTerminal(onLost: () => void, onRecovered: () => void): Output {
 	const destination = pino.destination({ dest: STDOUT, sync: false, maxLength: MAX_BUFFERED_BYTES });
 	// Fails if stdout is closed: then there is nothing to write.
 	const flush = (): void => attempt(() => destination.flushSync(), undefined);
-	destination.on("error", unlessNobodyReads).on("drop", onLost).on("drain", onRecovered);
+	destination.on("error", ignoreClosedPipe).on("drop", onLost).on("drain", onRecovered);
 	process.on("exit", flush);
 	return { write: (line) => void destination.write(line), end: () => Promise.resolve(flush()) };
 }

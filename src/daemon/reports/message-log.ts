@@ -2,7 +2,7 @@
 // the nodes that it met (GET /state), the messages that announced each prime (GET /finds), and its counters (GET /metrics). event-recorder.ts fills it.
 import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../../http/contract.ts";
 import { countersAtStart } from "../../http/contract.ts";
-import { Finds, RUMOUR } from "../../http/finds.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 
 const MAX_ENTRIES = 200;
@@ -42,7 +42,7 @@ export class MessageLog {
 	add(entry: LogEntry): void {
 		this.peers.add(entry);
 		if ("msg_type" in entry) {
-			count(entry.received === true ? this.counts.messages_received : this.counts.messages_sent, entry.msg_type);
+			increment(entry.received === true ? this.counts.messages_received : this.counts.messages_sent, entry.msg_type);
 			if (entry.duplicate === true) this.counts.duplicates++;
 		}
 		if (isPrimeMessage(entry)) this.#addToFinds(entry);
@@ -94,17 +94,17 @@ export class MessageLog {
 		const changed = this.#finds.reportsOf(SELF, after);
 		return {
 			revision: this.#finds.revision,
-			finds: changed.filter(({ exponent }) => exponent !== RUMOUR),
-			rumours: changed.filter(({ exponent }) => exponent === RUMOUR),
+			finds: changed.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT),
+			rumours: changed.filter(({ exponent }) => exponent === TEST_BROADCAST_EXPONENT),
 		};
 	}
 
 	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
-		// Faulty nodes may announce 0 or 1. RUMOUR is 2, the lowest valid exponent, which test broadcasts use.
-		if (exponent === null || exponent < RUMOUR) return;
+		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent, which test broadcasts use.
+		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
 		// For a test broadcast that this node started, `agreed` is the time of its start.
-		const isStart = exponent === RUMOUR && received !== true && this.#ownBroadcastIds.includes(msg_id);
+		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);
 		this.#finds.add(SELF, { exponent, agreed: isStart ? timestamp : null, messages: [entry] });
 	}
 
@@ -124,6 +124,6 @@ function pushBounded<Item>(list: Item[], item: Item, maxLength: number): Item | 
 	return list.length > maxLength ? list.shift() : undefined;
 }
 
-export function count(record: Record<string, number>, key: string): void {
+export function increment(record: Record<string, number>, key: string): void {
 	record[key] = (record[key] ?? 0) + 1;
 }

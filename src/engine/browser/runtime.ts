@@ -73,7 +73,7 @@ export function runInThread<Args extends unknown[], Result>(
 
 // Replacement for platform/file-error.ts. A browser writes no files, so there are no file errors to explain.
 
-export async function refusalOf(action: Promise<void> | undefined): Promise<undefined> {
+export async function explainIfRefused(action: Promise<void> | undefined): Promise<undefined> {
 	await action;
 }
 

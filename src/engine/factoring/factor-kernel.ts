@@ -8,7 +8,7 @@ import { EngineError } from "../engine.ts";
 import { compileKernel } from "../host/flags.ts";
 import { powerOfTwo } from "../integers/primes.ts";
 import { FACTOR_VARIANTS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
-import { LARGEST_FACTOR_BITS } from "../limits.ts";
+import { MAX_FACTOR_BITS } from "../limits.ts";
 import { createDoubleTester } from "./double-powers.ts";
 import { createMontgomeryTester, type MontgomeryKernel } from "./montgomery-powers.ts";
 
@@ -48,18 +48,18 @@ const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester
 	"native-factor-512": [
 		// x < q is doubled, and must still fit into a word.
 		{ name: "testOneWord", bits: FACTOR_WORD_BITS.native - 1, squaringNs: 0.007 },
-		{ name: "testTwoWords", bits: LARGEST_FACTOR_BITS, squaringNs: 0.015 },
+		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.015 },
 	],
 	"factor-fma-256": [
 		{ name: "testOneDouble", bits: 49, squaringNs: 0.011 },
 		{ name: "testTwoDoubles", bits: 67, minBits: 48, squaringNs: 0.044 },
 		{ name: "testLongDoubles", bits: 72, minBits: 66, squaringNs: 0.047 },
-		{ name: "testTwoWords", bits: LARGEST_FACTOR_BITS, squaringNs: 0.06 },
+		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.06 },
 	],
 	"factor-128": [
 		// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
 		{ name: "testOneWord", bits: FACTOR_WORD_BITS.singleDouble - 3, squaringNs: 0.12 },
-		{ name: "testTwoWords", bits: LARGEST_FACTOR_BITS, squaringNs: 0.6 },
+		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 	],
 };
 /** The sieve uses this many odd primes for a segment of the maximum length. More would take longer than the tests that they save. */

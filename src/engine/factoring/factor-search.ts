@@ -3,7 +3,7 @@
 // bounds B1 and B2. A search that was stopped resumes from its save.
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
-import { LARGEST_B2, LARGEST_K_BITS, SMALLEST_B1_BEFORE_B2 } from "../limits.ts";
+import { MAX_B2, MAX_K_BITS, MIN_B1_WITH_B2 } from "../limits.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Factoring } from "./factoring.ts";
 import { bestBounds, type Bounds } from "./p-minus-1-bound.ts";
@@ -44,7 +44,7 @@ async function runTrialFactoring(exponent: number, search: TrialSearch, { factor
 	// The search ends at the square root of 2^p - 1.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
-	if (toK > 2 ** LARGEST_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
+	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
 	const onTried = (k: number): void => {
 		if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
@@ -69,6 +69,6 @@ function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bo
 	}
 	const { b1, b2 = 0 } = search;
 	if (b2 !== "auto") return { b1, b2 };
-	const balanced = Math.min(LARGEST_B2, BALANCED_B2_RATIO * b1);
-	return { b1, b2: b1 < SMALLEST_B1_BEFORE_B2 || chooseStageTwo(b1, balanced, slots) === undefined ? 0 : balanced };
+	const balanced = Math.min(MAX_B2, BALANCED_B2_RATIO * b1);
+	return { b1, b2: b1 < MIN_B1_WITH_B2 || chooseStageTwo(b1, balanced, slots) === undefined ? 0 : balanced };
 }

@@ -5,7 +5,7 @@
 // This file is the driver of those kernels: it writes the parameters into their memory, calls them and reads the result. The kernel in machine code
 // takes integers, and those in WebAssembly take doubles. Each has one function for candidates that fit into one word, and one for two words.
 import { EngineError } from "../engine.ts";
-import { FACTOR_NUMBERS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
+import { FACTOR_PARAMETERS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
 import { openNativeLibrary } from "../native/native-library.ts";
 import type { CandidateTester } from "./factor-kernel.ts";
 
@@ -13,7 +13,7 @@ type TestName = "testOneWord" | "testTwoWords";
 
 export interface MontgomeryKernel extends Record<TestName, (parameters: number, list: number, count: number) => void> {
 	readonly memory: WebAssembly.Memory;
-	/** The address of the parameters. FACTOR_NUMBERS has their offsets in bytes, and each takes 8. */
+	/** The address of the parameters. FACTOR_PARAMETERS has their offsets in bytes, and each takes 8. */
 	readonly NUMBERS: WebAssembly.Global;
 }
 
@@ -36,19 +36,19 @@ function integerTester(name: TestName, kernelName: "native-factor-512", { memory
 	const base = library.addressOf(memory.buffer);
 	const wordBits = FACTOR_WORD_BITS.native;
 	const parameters = new BigInt64Array(memory.buffer, NUMBERS.value);
-	const result = parameters.subarray(FACTOR_NUMBERS.result / 8).subarray(0, MAX_LANES);
+	const result = parameters.subarray(FACTOR_PARAMETERS.result / 8).subarray(0, MAX_LANES);
 	return {
 		setExponent(exponent) {
 			const { start, doublings } = planSquarings(exponent, name === "testOneWord" ? wordBits : 2 * wordBits);
-			parameters[FACTOR_NUMBERS.start / 8] = BigInt(start);
-			parameters[FACTOR_NUMBERS.steps / 8] = BigInt(doublings.length);
+			parameters[FACTOR_PARAMETERS.start / 8] = BigInt(start);
+			parameters[FACTOR_PARAMETERS.steps / 8] = BigInt(doublings.length);
 			// Each doubling is passed as a mask: all bits set, or none.
-			for (const [i, bit] of doublings.entries()) parameters[FACTOR_NUMBERS.bits / 8 + i] = BigInt(-bit);
+			for (const [i, bit] of doublings.entries()) parameters[FACTOR_PARAMETERS.bits / 8 + i] = BigInt(-bit);
 		},
 		setCandidates({ first, distance }) {
-			parameters[FACTOR_NUMBERS.low / 8] = BigInt.asUintN(wordBits, first);
-			parameters[FACTOR_NUMBERS.high / 8] = first >> BigInt(wordBits);
-			parameters[FACTOR_NUMBERS.distance / 8] = distance;
+			parameters[FACTOR_PARAMETERS.low / 8] = BigInt.asUintN(wordBits, first);
+			parameters[FACTOR_PARAMETERS.high / 8] = first >> BigInt(wordBits);
+			parameters[FACTOR_PARAMETERS.distance / 8] = distance;
 		},
 		mayContainFactor(list, count) {
 			// The kernel compares without sign, so -1 is the largest value.
@@ -64,21 +64,21 @@ function doubleTester(name: TestName, kernel: MontgomeryKernel): CandidateTester
 	const scaleBits = name === "testOneWord" ? wordBits : 2 * wordBits;
 	const address: number = kernel.NUMBERS.value;
 	const parameters = new Float64Array(kernel.memory.buffer, address);
-	const result = parameters.subarray(FACTOR_NUMBERS.result / 8).subarray(0, MAX_LANES);
+	const result = parameters.subarray(FACTOR_PARAMETERS.result / 8).subarray(0, MAX_LANES);
 	return {
 		setExponent(exponent) {
 			const { start, doublings } = planSquarings(exponent, scaleBits);
-			parameters[FACTOR_NUMBERS.start / 8] = start;
+			parameters[FACTOR_PARAMETERS.start / 8] = start;
 			// The number of squarings is the only integer.
-			new BigInt64Array(parameters.buffer, address)[FACTOR_NUMBERS.steps / 8] = BigInt(doublings.length);
+			new BigInt64Array(parameters.buffer, address)[FACTOR_PARAMETERS.steps / 8] = BigInt(doublings.length);
 			// Each doubling is passed as a factor, which includes Montgomery's division.
-			for (const [i, bit] of doublings.entries()) parameters[FACTOR_NUMBERS.bits / 8 + i] = 2 ** (bit - scaleBits);
+			for (const [i, bit] of doublings.entries()) parameters[FACTOR_PARAMETERS.bits / 8 + i] = 2 ** (bit - scaleBits);
 		},
 		setCandidates({ first, distance }) {
 			const low = BigInt.asIntN(wordBits, first);
-			parameters[FACTOR_NUMBERS.low / 8] = Number(low);
-			parameters[FACTOR_NUMBERS.high / 8] = Number(first - low);
-			parameters[FACTOR_NUMBERS.distance / 8] = Number(distance);
+			parameters[FACTOR_PARAMETERS.low / 8] = Number(low);
+			parameters[FACTOR_PARAMETERS.high / 8] = Number(first - low);
+			parameters[FACTOR_PARAMETERS.distance / 8] = Number(distance);
 		},
 		mayContainFactor(list, count) {
 			// The quotients have a sign here, so the kernel reports the maximum of -quotient^2.

@@ -1,7 +1,7 @@
 // Chooses the bounds B1 and B2 for P-1 factoring of 2^p - 1. That method finds a factor q = 2kp + 1 if k is "smooth": all its prime factors are at
 // most B1, except for one that may be as large as B2. Larger bounds find more factors but cost more. A factor saves a primality test of p squarings,
 // so this file searches a grid of bounds for the largest expected gain: probability of a factor * squarings saved - cost.
-import { LARGEST_B2 } from "../limits.ts";
+import { MAX_B2 } from "../limits.ts";
 import { dickman } from "./dickman.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
 import { kForBits } from "./trial-factoring.ts";
@@ -63,7 +63,7 @@ export function bestBounds(options: BoundsOptions): Bounds {
 		const b1 = Number(bound.toPrecision(2));
 		let previousGain = consider(b1, 0);
 		// With increasing B2, the gain rises and then falls.
-		for (let ratio = 4; b1 * ratio <= LARGEST_B2; ratio *= gridStep) {
+		for (let ratio = 4; b1 * ratio <= MAX_B2; ratio *= gridStep) {
 			const gain = consider(b1, Number((b1 * ratio).toPrecision(2)));
 			if (ratio > 4 && gain < previousGain) break;
 			previousGain = gain;

@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
-import { refusalOf } from "../../platform/file-error.ts";
+import { explainIfRefused } from "../../platform/file-error.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { testsFolder } from "../saves/saves.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
@@ -37,7 +37,7 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 		},
 		/** File system errors, such as a full disk, are ignored. At worst, some work is repeated. */
 		async write(progress: FactoringProgress): Promise<void> {
-			if (path !== undefined) await refusalOf(writeAtomically(path, [encode({ exponent, ...progress })]));
+			if (path !== undefined) await explainIfRefused(writeAtomically(path, [encode({ exponent, ...progress })]));
 		},
 		async remove(): Promise<void> {
 			if (path !== undefined) await rm(path, { force: true });

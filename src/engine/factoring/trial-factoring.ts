@@ -7,7 +7,7 @@
 import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import type { Pause } from "../host/thread-task.ts";
-import { LARGEST_FACTOR_BITS } from "../limits.ts";
+import { MAX_FACTOR_BITS } from "../limits.ts";
 import { type FactorKernel, candidateFor, type FactorTest, type Finder, MAX_SEGMENT_LENGTH } from "./factor-kernel.ts";
 
 /** The size of the factor 2kp + 1 in bits, which need not be a whole number. */
@@ -53,7 +53,7 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 		const maxBits = bitsForK((first + length) * modulus, exponent) + 1e-9;
 		// If length > first, the largest candidate of the segment is more than twice the smallest.
 		const test = kernel.testFor(maxBits, length > first);
-		if (test === undefined) throw new EngineError(`factors of M${exponent} above ${LARGEST_FACTOR_BITS} bits cannot be searched for`);
+		if (test === undefined) throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
 		if (finder?.test !== test || finder.length !== length)
 			finder = { test, length, find: kernel.createFinder({ exponent, modulus, length }, test) };
 		for (const kClass of classes) {

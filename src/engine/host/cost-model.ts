@@ -1,7 +1,7 @@
 // Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this machine. It starts from the speed of a typical machine,
 // and learns from the progress reports and results of real tests.
 import type { Certificate, FactorProgress, FactorResult, ProofVerdict, TestResult } from "../engine.ts";
-import { LARGEST_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
 /** Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has been measured. */
 const DEFAULT_MS_AT_A_MILLION = 0.1;
@@ -34,7 +34,7 @@ export class CostModel {
 	msPerIteration(exponent: number): number {
 		const distance = (octave: number): number => Math.abs(octave + 0.5 - Math.log2(exponent));
 		const [nearest = Number.POSITIVE_INFINITY] = [...this.#rates.keys()].toSorted((a, b) => distance(a) - distance(b));
-		const isMeasurable = exponent >= MIN_MEASURED_EXPONENT && exponent <= LARGEST_TRANSFORM_EXPONENT;
+		const isMeasurable = exponent >= MIN_MEASURED_EXPONENT && exponent <= MAX_TRANSFORM_EXPONENT;
 		if (distance(nearest) >= 1 && isMeasurable && this.#measure !== undefined) {
 			this.#learn(exponent, this.#measure(exponent));
 			return this.msPerIteration(exponent);

@@ -195,7 +195,7 @@ export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number 
  * The largest N for which the kernel reads complete weights from `wordWeights`, or 0 if it never does. That table saves a third of the carry's
  * operations, but it is twice as large as the data.
  */
-export function longestWithTabledWeights({ lanes, independentLanes }: Lanes): number {
+export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {
 	return lanes >= 4 && !independentLanes ? 16_384 : 0;
 }
 

@@ -61,7 +61,7 @@ export function lanesOf(kernel: KernelName | LaneKernelName): number {
  * Offsets in bytes of the parameters and the result of a factoring kernel (generator/factor-powers.ts). The kernel gets a list of numbers j, stored as
  * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. Machine code multiplies `high` by 2^52 first.
  */
-export const FACTOR_NUMBERS = {
+export const FACTOR_PARAMETERS = {
 	low: 0,
 	high: 8,
 	distance: 16,

@@ -1,7 +1,7 @@
 // Groups tests of small exponents so that they can run side by side, one in each SIMD lane (see side-by-side.ts). All tests in a group must be of the
 // same kind. They all use the longest Fourier transform that any of them needs, so their transform lengths should be similar.
 import type { TestKind } from "../engine.ts";
-import { LARGEST_LANE_EXPONENT, SMALLEST_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MAX_LANE_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import type { WorkOrder } from "./messages.ts";
 import type { Task } from "./tasks.ts";
 
@@ -15,7 +15,7 @@ export function kindOf({ order }: TestTask): TestKind {
 export function fitsLanes(task: Task): task is TestTask {
 	if (task.order.type !== "test") return false;
 	const { exponent, iterations, proof } = task.order;
-	return proof === undefined && iterations === undefined && exponent >= SMALLEST_TRANSFORM_EXPONENT && exponent <= LARGEST_LANE_EXPONENT;
+	return proof === undefined && iterations === undefined && exponent >= MIN_TRANSFORM_EXPONENT && exponent <= MAX_LANE_EXPONENT;
 }
 
 /** A group is worthwhile only if at least this share of its work is useful. */

@@ -4,7 +4,7 @@
 import type { History } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
-import { refusalOf } from "../../platform/file-error.ts";
+import { explainIfRefused } from "../../platform/file-error.ts";
 import { saveName, saveStoreFor } from "../saves/saves.ts";
 import { LaneSequences } from "../sequence/lane-sequences.ts";
 import { residueResult, unshifted, fullTestIterations } from "../sequence/sequence.ts";
@@ -53,7 +53,7 @@ export async function testGroup(group: readonly TestTask[], dependencies: GroupD
 		lastSaveAt = now();
 		const states = sequences.states();
 		for (const [i, { store, iterations, context }] of tests.entries()) {
-			const refusal = await refusalOf(store?.write({ iterations, state: states[i]!, history: history() }));
+			const refusal = await explainIfRefused(store?.write({ iterations, state: states[i]!, history: history() }));
 			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`);
 		}
 	};

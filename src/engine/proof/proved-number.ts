@@ -1,7 +1,7 @@
 // Parses and validates the NUMBER line of a proof file: the number N = k * 2^n + c whose probable-prime test the file proves. Examples are M127
 // (2^127 - 1), F14 (2^(2^14) + 1) and 27*2^1002+1. Known factors may follow, as in (M947)/295130657; the test is then about N divided by them.
 import { powerOfTwo } from "../integers/primes.ts";
-import { LARGEST_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
 /** Why a file is not a proof that can be verified. The message is for the user. */
 export class InvalidProofError extends Error {
@@ -37,8 +37,8 @@ export class ProvedNumber {
 		this.c = Number(c);
 		const knownFactors = factors.split("/").slice(1);
 		this.factors = knownFactors.reduce((product, factor) => product * BigInt(factor), 1n);
-		if (this.n < 2 || this.n > LARGEST_TRANSFORM_EXPONENT)
-			throw new InvalidProofError(`its exponent ${this.n} is not within 2 and ${LARGEST_TRANSFORM_EXPONENT}`);
+		if (this.n < 2 || this.n > MAX_TRANSFORM_EXPONENT)
+			throw new InvalidProofError(`its exponent ${this.n} is not within 2 and ${MAX_TRANSFORM_EXPONENT}`);
 		const largest = Math.max(this.k, Math.abs(this.c));
 		if (this.k === 0 || this.c === 0 || largest > MAX_COEFFICIENT || this.n <= Math.log2(Math.abs(this.c)))
 			throw new InvalidProofError(`its number ${excerpt} has coefficients out of bounds`);

@@ -54,13 +54,13 @@ export class Prover {
 	/** Returns a new proof, or the existing one. If none can be made, logs why and returns undefined. `residue` is the test's final value. */
 	async prove(residue: Uint8Array): Promise<ProofSummary | undefined> {
 		const { signal } = this.#context;
-		const { file, waitsForRoom = false } = this.#options;
+		const { file, waitsForDiskSpace = false } = this.#options;
 		for (let isWaiting = false; ; isWaiting = true) {
 			try {
 				return await this.#proveOnce(residue);
 			} catch (error) {
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
-				if (!waitsForRoom || !isDiskFull(error)) return this.#log(`no proof in ${file}: ${error.message}`);
+				if (!waitsForDiskSpace || !isDiskFull(error)) return this.#log(`no proof in ${file}: ${error.message}`);
 				if (!isWaiting) this.#log(`the disk is full: the result waits until there is room for its proof, ${file}`);
 				await this.#waitForDiskSpace();
 			}

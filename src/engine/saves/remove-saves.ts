@@ -2,7 +2,7 @@
 // ("superseded"), and temporary files left by dead processes. The residues that a test stored for its proof are removed with its saves.
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { writerOf } from "../../platform/atomic-file.ts";
+import { writerPidOf } from "../../platform/atomic-file.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { open, rm } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
@@ -16,7 +16,7 @@ const MAX_WRITE_MS = 60_000;
 export async function removeOldSaves(folder: string): Promise<void> {
 	for (const name of await namesIn(folder)) {
 		const path = join(folder, name);
-		const writer = writerOf(name);
+		const writer = writerPidOf(name);
 		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) await rm(path, { force: true });
 		if (name.endsWith(".save") && (await ageMs(path)) >= MAX_RETENTION_MS) await removeIfFinished(path);
 	}

@@ -4,7 +4,7 @@
 import { EngineError, type History, type TestProgress, UNRELIABLE } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
-import { refusalOf } from "../../platform/file-error.ts";
+import { explainIfRefused } from "../../platform/file-error.ts";
 import type { SaveStore } from "../saves/saves.ts";
 import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
 import type { RunError, SquarerSource } from "../squaring/squarer-source.ts";
@@ -70,7 +70,7 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 	/** If a save fails, for example because the disk is full, this is logged and the work continues. The next save may succeed. */
 	const save = async (): Promise<void> => {
 		lastSaveAt = now();
-		const refusal = await refusalOf(store?.write({ iterations, state: sequence.state(), history: history() }));
+		const refusal = await explainIfRefused(store?.write({ iterations, state: sequence.state(), history: history() }));
 		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`);
 		if (saveIntervalMs > 0) currentSaveIntervalMs = Math.max(saveIntervalMs, (now() - lastSaveAt) / MAX_SAVE_SHARE);
 	};

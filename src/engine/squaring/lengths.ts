@@ -1,7 +1,7 @@
 // Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number are split into `length` words, each held in a
 // double. Fewer words are faster, but then each has more bits, and the rounding error grows until results round to the wrong integer. The limit
 // depends a little on the kernel, the code that computes the transform.
-import { longestWithTabledWeights } from "../kernel/kernel.ts";
+import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { LENGTHS, shapesFor } from "../transform/shape.ts";
 
@@ -40,7 +40,7 @@ export function largestExponent(length: number, kernel: KernelName | LaneKernelN
 	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
 	const [low = 0, high = 0] = BITS_PER_WORD.slice(index);
 	const { fusedMultiplyAdd, lanes, independentLanes } = variantOf(kernel);
-	const isTabled = length <= longestWithTabledWeights({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
+	const isTabled = length <= maxLengthWithWeightTable({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
 	const adjustment =
 		(isTabled ? TABLED_WEIGHTS_BONUS : 0) - (fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) - (ODD_PART_PENALTY[oddPart(length)] ?? 0);
 	const bits = low + (high - low) * (position - index) + adjustment;

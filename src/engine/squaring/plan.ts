@@ -7,7 +7,7 @@ import { attempt } from "../../common/attempt.ts";
 import { isRevectorizing, REVECTORIZE_FLAG } from "../host/flags.ts";
 import type { KernelName } from "../kernel/variants.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
-import { refusalOf } from "../../platform/file-error.ts";
+import { explainIfRefused } from "../../platform/file-error.ts";
 
 /** The result of tune() for one length and number of threads, as it is stored in the file. */
 export interface PlanEntry {
@@ -53,7 +53,7 @@ export class PlanFile {
 		const content = await this.#readAllPlans();
 		const merged = this.#plan.reduce(withEntry, content[this.#key] ?? []);
 		const text = JSON.stringify({ ...content, [this.#key]: merged }, null, "\t");
-		await refusalOf(writeAtomically(this.#path, [`${text}\n`]));
+		await explainIfRefused(writeAtomically(this.#path, [`${text}\n`]));
 	}
 
 	async #readAllPlans(): Promise<Readonly<Record<string, Plan>>> {

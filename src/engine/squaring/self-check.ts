@@ -3,7 +3,7 @@
 // and every bit of the result is compared with BigInt.
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
-import { longestWithTabledWeights } from "../kernel/kernel.ts";
+import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
@@ -82,7 +82,7 @@ export function chosenFirst(
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathKey(shape);
 	// Starts at the length that has the same first stages and a single stage of radix 4 (transform/shape.ts). Each further one multiplies it by 4.
-	for (let length = 8 * shape.chunks * shape.ownLanes; ; length *= 4) {
+	for (let length = 8 * shape.chunks * shape.lanesPerResidue; ; length *= 4) {
 		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find((other) => codePathKey(other) === code);
 		if (equivalent !== undefined) return equivalent;
 	}
@@ -95,7 +95,7 @@ const LONG_ROW_STAGES = 3;
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;
 	const rows = Math.min(rowStages, LONG_ROW_STAGES);
-	return [points, oddRadix, rows, columnStages > 0, length <= longestWithTabledWeights(shape), shape.groups === 1].join(" ");
+	return [points, oddRadix, rows, columnStages > 0, length <= maxLengthWithWeightTable(shape), shape.groups === 1].join(" ");
 }
 
 /** Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them. Some kernels hold one residue in each SIMD lane. */

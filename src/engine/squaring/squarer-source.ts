@@ -7,9 +7,9 @@ import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { isNative, type KernelName, lanesOf } from "../kernel/variants.ts";
-import { SMALLEST_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
-import { isSameShape, LENGTHS, LONGEST, shapesFor } from "../transform/shape.ts";
+import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { supportsLength, lengthFor, nextLength } from "./lengths.ts";
 import type { PlanFile } from "./plan.ts";
@@ -144,7 +144,7 @@ export class SquarerSource {
 	#fits(exponent: number, slots: number): boolean {
 		const coefficients = Math.ceil(slots / SLOTS_PER_COEFFICIENT);
 		const shortest = this.#lengthFor(exponent);
-		const longest = attempt(() => this.#lengthFor(exponent, coefficients), LONGEST);
+		const longest = attempt(() => this.#lengthFor(exponent, coefficients), MAX_LENGTH);
 		return LENGTHS.filter((length) => length >= shortest && length <= longest).every((length) => {
 			const settings = this.#settingsFor({ length, slots, coefficients });
 			const { bytes, slotBytes } = layOut(settings);
@@ -175,7 +175,7 @@ export class SquarerSource {
 	}
 
 	#usesBigInt(exponent: number): boolean {
-		return exponent < SMALLEST_TRANSFORM_EXPONENT || this.#options.kernels.first === undefined;
+		return exponent < MIN_TRANSFORM_EXPONENT || this.#options.kernels.first === undefined;
 	}
 
 	#lengthFor(exponent: number, coefficients = 0): number {

@@ -5,7 +5,7 @@ import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";
 import { Transform, type TransformSettings } from "../transform/transform.ts";
-import { bytesOf, wordsOfBytes } from "../transform/words.ts";
+import { wordsToBytes, bytesToWords } from "../transform/words.ts";
 import type { Digits, Residue, Squarer } from "./squarer.ts";
 
 interface TransformOptions extends Omit<TransformSettings, "exponents"> {
@@ -60,11 +60,11 @@ export class TransformSquarer extends Transform implements Squarer {
 	digitsOf(residue: Residue): Digits {
 		const bytes = typeof residue === "bigint" ? this.#bigIntToBytes(residue) : residue;
 		this.#freeTemporaries();
-		return wordsOfBytes(bytes, this.exponent, this.transformLength);
+		return bytesToWords(bytes, this.exponent, this.transformLength);
 	}
 
 	bytesOf(digits: Digits): Uint8Array {
-		return bytesOf(digits, this.exponent);
+		return wordsToBytes(digits, this.exponent);
 	}
 
 	squareMinusTwo(count: number, shift: number): number {
@@ -106,7 +106,7 @@ export class LaneSquarer extends Transform {
 	/** There must be one exponent for each independent lane of the shape. */
 	constructor(settings: Omit<TransformSettings, "threads">) {
 		const { exponents, shape } = settings;
-		const count = shape.lanes / shape.ownLanes;
+		const count = shape.lanes / shape.lanesPerResidue;
 		if (exponents.length !== count) throw new RangeError(`${exponents.length} exponents, not ${count}`);
 		super({ ...settings, threads: 1 });
 		this.exponents = exponents;
@@ -115,7 +115,7 @@ export class LaneSquarer extends Transform {
 	/** Each residue has ceil(p / 8) bytes, little-endian. */
 	load(residues: readonly Uint8Array[]): void {
 		const { exponents, transformLength } = this;
-		this.loadWords(exponents.map((exponent, i) => wordsOfBytes(residues[i] ?? new Uint8Array(), exponent, transformLength)));
+		this.loadWords(exponents.map((exponent, i) => bytesToWords(residues[i] ?? new Uint8Array(), exponent, transformLength)));
 	}
 
 	read(): Uint8Array[] {
@@ -123,7 +123,7 @@ export class LaneSquarer extends Transform {
 	}
 
 	bytesOf(digits: readonly Digits[]): Uint8Array[] {
-		return digits.map((words, i) => bytesOf(words, this.exponents[i] ?? 0));
+		return digits.map((words, i) => wordsToBytes(words, this.exponents[i] ?? 0));
 	}
 
 	squareMinusTwo(count: number, shifts: readonly number[]): number[] {

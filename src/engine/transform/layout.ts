@@ -2,7 +2,7 @@
 // thread's work areas. All addresses are in bytes, and data that different threads write lies on different cache lines. Most names here are those of the
 // kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
 import { CONSTANTS_END, COUNTERS, MAX_RAISE_BITS, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES, SUBTRACTION } from "../kernel/kernel.ts";
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, flagTables, laneRootVectors, longestWithTabledWeights } from "../kernel/kernel.ts";
+import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, flagTables, laneRootVectors, maxLengthWithWeightTable } from "../kernel/kernel.ts";
 import type { FieldValues } from "../kernel/kernel.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
@@ -137,7 +137,7 @@ function tableSizes(shape: Shape) {
 		pairs: rows,
 		rowWeights: rows * 2 * lanes,
 		columnWeights: columns * columnWeightDoubles(shape),
-		wordWeights: shape.length <= longestWithTabledWeights(shape) ? 2 * shape.length : 0,
+		wordWeights: shape.length <= maxLengthWithWeightTable(shape) ? 2 * shape.length : 0,
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
 		flagTables: flagTables(lanes).length,

@@ -59,12 +59,13 @@ function setTwiddles(view: Float64Array, index: number, numerator: number, denom
 
 /** Sets the twiddles for splitting a row into lanes ("mixing"), and for its later stages. The second row of each pair has its lanes in reverse order. */
 function fillRow(views: TableViews, shape: Shape, row: number, isMirrored: boolean): void {
-	const { lanes, ownLanes, rows, rowStages, chunks, points, oddRadix } = shape;
+	const { lanes, lanesPerResidue, rows, rowStages, chunks, points, oddRadix } = shape;
 	const chunkRows = rows / chunks;
 	const chunkAngle = chunkOrder(points, oddRadix)[Math.floor(row / chunkRows)] ?? 0;
 	/** All angles in this function are integers, in units of 1 / denominator. */
-	const denominator = rows * ownLanes;
-	const angleOf = (lane: number): number => radicalInverse(ownLanes * (row % chunkRows) + (lane % ownLanes)) * denominator + chunkAngle;
+	const denominator = rows * lanesPerResidue;
+	const angleOf = (lane: number): number =>
+		radicalInverse(lanesPerResidue * (row % chunkRows) + (lane % lanesPerResidue)) * denominator + chunkAngle;
 	const setLane = (view: Float64Array, vector: number, lane: number, [cos, sin]: Root): void => {
 		view[vector * 2 * lanes + lane] = cos;
 		view[(vector * 2 + 1) * lanes + lane] = sin;

@@ -25,7 +25,7 @@ export interface Shape {
 	/** Whether each lane holds a different residue. */
 	readonly independentLanes: boolean;
 	/** The number of lanes in a vector that belong to the same residue: 1 with independent lanes, otherwise L. */
-	readonly ownLanes: number;
+	readonly lanesPerResidue: number;
 }
 
 /** The useful pairs of T and F. All others were slower in measurements than these, or than the same length without F. */
@@ -47,19 +47,31 @@ const NARROW_RADIX_PAIRS: typeof RADIX_PAIRS = [[8, 7]];
 /** Returns all shapes for this length that may be the fastest. */
 export function shapesFor(length: number, lanes: number, independentLanes = false): Shape[] {
 	const shapes: Shape[] = [];
-	const ownLanes = independentLanes ? 1 : lanes;
+	const lanesPerResidue = independentLanes ? 1 : lanes;
 	const wide = isWide(lanes) && !independentLanes ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
 	const narrow = isWide(lanes) || independentLanes ? [] : NARROW_RADIX_PAIRS;
 	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...narrow]) {
 		const chunks = points * oddRadix;
 		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
-		const stages = Math.log2(length / 2 / chunks / ownLanes) / 2;
+		const stages = Math.log2(length / 2 / chunks / lanesPerResidue) / 2;
 		if (!Number.isInteger(stages) || stages < 1) continue;
 		for (let columnStages = 0; columnStages < stages; columnStages++) {
 			const rowStages = stages - columnStages;
 			const rows = chunks * 4 ** columnStages;
 			const columns = 4 ** rowStages;
-			const common = { length, points, oddRadix, columnStages, rowStages, lanes, independentLanes, ownLanes, chunks, rows, columns };
+			const common = {
+				length,
+				points,
+				oddRadix,
+				columnStages,
+				rowStages,
+				lanes,
+				independentLanes,
+				lanesPerResidue,
+				chunks,
+				rows,
+				columns,
+			};
 			for (let groupColumns = columns; groupColumns >= Math.min(columns, NARROW_GROUP_COLUMNS); groupColumns /= 2) {
 				shapes.push({ ...common, groupColumns, groups: columns / groupColumns });
 			}
@@ -76,14 +88,14 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 }
 
 /** The longest transform in words. */
-export const LONGEST = 2 ** 24;
+export const MAX_LENGTH = 2 ** 24;
 
 /** The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones are no faster than the next longer length. */
 const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
 /** All lengths, in ascending order. WebAssembly kernels support each of them, and machine code most. */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
-	const doublings = Math.floor(Math.log2(LONGEST / shortest));
+	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
 

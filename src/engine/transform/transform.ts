@@ -216,7 +216,7 @@ export class Transform {
 	/** Copies the words of a group of columns into or out of the kernel's matrix. There, pairs of words fill lane 0 of row 0, then lane 1, and so on. */
 	#copyGroup(address: number, group: number, residues: readonly Int32Array[], direction: "in" | "out"): void {
 		const { shape } = this.#settings;
-		const { lanes, groupColumns, columns, ownLanes } = shape;
+		const { lanes, groupColumns, columns, lanesPerResidue } = shape;
 		const stride = this.#layout.pitch / 8;
 		const start = address / 8 + group * groupColumns * 2 * lanes;
 		const doubles = new Float64Array(this.#buffer);
@@ -225,7 +225,7 @@ export class Transform {
 				const words = residues[shape.independentLanes ? lane : 0];
 				if (words === undefined) continue;
 				let index = start + row * stride + lane;
-				let word = 2 * ((row * ownLanes + (lane % ownLanes)) * columns + group * groupColumns);
+				let word = 2 * ((row * lanesPerResidue + (lane % lanesPerResidue)) * columns + group * groupColumns);
 				for (let column = 0; column < groupColumns; column++) {
 					if (direction === "in") {
 						doubles[index] = words[word] ?? 0;

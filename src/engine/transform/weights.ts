@@ -21,13 +21,13 @@ export function fillCarryTables(views: TableViews, shape: Shape, exponents: read
 	});
 }
 
-function fillConstants(view: Float64Array, { lanes, rows, columns, ownLanes, points }: Shape): void {
+function fillConstants(view: Float64Array, { lanes, rows, columns, lanesPerResidue, points }: Shape): void {
 	view[CONSTANTS.magic] = 1.5 * 2 ** 52;
-	view[CONSTANTS.readScale] = columns * ownLanes;
+	view[CONSTANTS.readScale] = columns * lanesPerResidue;
 	view.set([1, 3], CONSTANTS.oneAndThree);
 	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.unitVectors + lane * (lanes + 1)] = 1;
 	// A Lucas-Lehmer step subtracts 2, as a bit of some word, before the last inverse stage. By then all other stages have scaled the data by their radices.
-	const scale = (columns * ownLanes * rows) / points;
+	const scale = (columns * lanesPerResidue * rows) / points;
 	for (let bit = 0; bit < 24; bit++) view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
 	const integers = new BigInt64Array(view.buffer, view.byteOffset, CONSTANTS.length);
 	integers[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
@@ -111,7 +111,7 @@ function weightNumerator(exponent: number, length: number, word: number): number
 
 /** Returns the index of a lane's first word in a row. */
 function firstWord(shape: Shape, row: number, lane: number): number {
-	return 2 * (row * shape.ownLanes + (shape.independentLanes ? 0 : lane)) * shape.columns;
+	return 2 * (row * shape.lanesPerResidue + (shape.independentLanes ? 0 : lane)) * shape.columns;
 }
 
 /** The index of a complex vector in the order in which the carry visits them: by group, row within a band, column, and band (see kernel.ts). */

@@ -14,7 +14,7 @@ const UNIT_BASE = 2 ** UNIT_BITS;
 const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
 
 /** Returns balanced words; the first also gets the carry out of the last. The residue must be below 2^p - 1 and have at most ceil(p / 8) bytes. */
-export function wordsOfBytes(residue: Uint8Array, exponent: number, length: number): Int32Array {
+export function bytesToWords(residue: Uint8Array, exponent: number, length: number): Int32Array {
 	const usedBytes = residue.length;
 	const bytes = withSpareBytes(residue, exponent);
 	const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -61,7 +61,7 @@ function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 }
 
 /** Returns the residue as ceil(p / 8) bytes, with 0 instead of 2^p - 1. The words need not be balanced: any 32-bit integers will do. */
-export function bytesOf(words: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
+export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
 	const units = new Uint16Array(Math.ceil(exponent / UNIT_BITS) + SPARE_BYTES / 2);
 	const length = words.length;
 	const smallBits = Math.floor(exponent / length);

@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { LedgerError } from "../../storage/ledger.ts";
-import { isBusy, openSqlite, query, toLedgerError } from "../../storage/sqlite.ts";
+import { StorageError } from "../../storage/types.ts";
+import { isBusy, openSqlite, query, toStorageError } from "../../storage/sqlite.ts";
 import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
@@ -52,26 +52,26 @@ export class KnownStore {
 	readonly #database: DatabaseSync;
 	readonly #reported: StatementSync;
 
-	/** Opens or creates the database in a data folder. Throws LedgerError if it is damaged or was made by a later version. */
+	/** Opens or creates the database in a data folder. Throws StorageError if it is damaged or was made by a later version. */
 	constructor(dataDir: string) {
 		this.#path = pathIn(dataDir);
 		try {
 			this.#database = openSqlite(this.#path, { timeout: BUSY_TIMEOUT_MS });
 			this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
 			const [version] = query<[number]>(this.#database, "PRAGMA user_version")[0]!;
-			if (version > VERSION) throw new LedgerError("newer", `${this.#path} was made by a later version of this program`);
+			if (version > VERSION) throw new StorageError("newer", `${this.#path} was made by a later version of this program`);
 			if (version === 0) this.#database.exec(`BEGIN IMMEDIATE; ${SCHEMA}; COMMIT`);
 			this.#reported = this.#database.prepare("SELECT bits, b1, b2, ll, prp FROM known WHERE exponent = ?");
 		} catch (error) {
-			throw toLedgerError(error, this.#path);
+			throw toStorageError(error, this.#path);
 		}
 	}
 
-	static isIn(dataDir: string): boolean {
+	static existsIn(dataDir: string): boolean {
 		return existsSync(pathIn(dataDir));
 	}
 
-	/** Imports a list in one transaction, and reports errors of the database as LedgerError. time: Unix seconds. */
+	/** Imports a list in one transaction, and reports errors of the database as StorageError. time: Unix seconds. */
 	async add(name: string, time: number, facts: AsyncIterable<Fact>): Promise<void> {
 		try {
 			this.#database.exec("BEGIN IMMEDIATE");
@@ -84,12 +84,12 @@ export class KnownStore {
 			this.#database.exec("COMMIT");
 		} catch (error) {
 			if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
-			throw toLedgerError(error, this.#path);
+			throw toStorageError(error, this.#path);
 		}
 	}
 
 	/** The number of the latest import. */
-	get latest(): number {
+	get latestImport(): number {
 		return query<[number]>(this.#database, "SELECT coalesce(max(id), 0) FROM readings")[0]![0];
 	}
 
@@ -133,14 +133,14 @@ export class KnownStore {
 	}
 
 	/** The latest import whose factors the node with this public key has published, or has received from other nodes. */
-	publishedBy(key: string): number {
+	lastImportPublishedBy(key: string): number {
 		return query<[number]>(this.#database, "SELECT reading FROM told WHERE key = ?", key)[0]?.[0] ?? 0;
 	}
 
 	/** Does nothing if an import has locked the database. The node then checks the same factors again later, and finds that they are already published. */
-	notePublished(key: string, latest: number): void {
+	markPublished(key: string, latestImport: number): void {
 		try {
-			query(this.#database, "INSERT OR REPLACE INTO told VALUES (?, ?)", key, latest);
+			query(this.#database, "INSERT OR REPLACE INTO told VALUES (?, ?)", key, latestImport);
 		} catch (error) {
 			if (!isBusy(error)) throw error;
 		}

@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { explainFileError } from "../../platform/file-error.ts";
-import { LedgerError } from "../../storage/ledger.ts";
+import { StorageError } from "../../storage/types.ts";
 import { encodingOf } from "../../common/text-encoding.ts";
 
 /** The first bytes of compressed files. */
@@ -18,7 +18,7 @@ export interface ListFile {
 	readonly lines: AsyncIterable<string>;
 }
 
-/** Yields the lists in a file: one, or all entries of a zip file. Read each list before you ask for the next. Throws LedgerError for unreadable files. */
+/** Yields the lists in a file: one, or all entries of a zip file. Read each list before you ask for the next. Throws StorageError for unreadable files. */
 export async function* listsIn(path: string): AsyncGenerator<ListFile> {
 	const start = await firstBytes(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
 	const compression = Object.entries(SIGNATURES).find(([, signature]) => start.startsWith(signature))?.[0];
@@ -52,14 +52,14 @@ async function* zipEntries(path: string): AsyncGenerator<ListFile> {
 	const archive = await openPromise(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
 	for await (const entry of archive.eachEntry()) {
 		if (SPREADSHEET_ENTRY.test(entry.fileName))
-			throw new LedgerError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
+			throw new StorageError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
 		if (!entry.fileName.endsWith("/"))
 			yield { name: `${path}: ${entry.fileName}`, lines: linesOf(path, await archive.openReadStreamPromise(entry)) };
 	}
 }
 
-function unreadable(path: string, error: Error): LedgerError {
-	return new LedgerError("unusable", `cannot read the list: ${explainFileError(error, path)}`);
+function unreadable(path: string, error: Error): StorageError {
+	return new StorageError("unusable", `cannot read the list: ${explainFileError(error, path)}`);
 }
 
 /** Lines without their terminators: LF, CRLF, or CR as old Macs wrote. */

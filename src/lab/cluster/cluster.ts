@@ -5,14 +5,14 @@ import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandError } from "../../cli/endings.ts";
-import { CLUSTER_NODES_MAX, type ClusterConfig, clusterPort } from "../../config/options.ts";
+import { CommandError } from "../../cli/shutdown.ts";
+import { MAX_CLUSTER_NODES, type ClusterConfig, clusterPort } from "../../config/options.ts";
 import type { Tone } from "../../daemon/reports/log-lines.ts";
 import type { ClusterControl } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import { lineWriter } from "../../platform/line-file.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
-import { givenPeers } from "../programs/topology.ts";
+import { initialPeers } from "../programs/topology.ts";
 import { addressOf, ClusterConditions, type Member } from "./conditions.ts";
 import type { ExitStatus, NodeEvents, NodeProcess } from "./node-process.ts";
 import { createSharedChecks } from "./shared-checks.ts";
@@ -25,23 +25,23 @@ const MAX_START_WAIT_MS = 2_000;
 const STOP_TIMEOUT_MS = 8_000;
 
 interface ClusterDependencies {
-	/** The first of CLUSTER_NODES_MAX consecutive ports for the HTTP servers of the nodes. */
-	readonly httpPorts: number;
+	/** The first of MAX_CLUSTER_NODES consecutive ports for the HTTP servers of the nodes. */
+	readonly firstHttpPort: number;
 	readonly start: (member: Member, events: NodeEvents) => NodeProcess;
 	/** Called for each node that is added while the cluster runs. */
-	readonly added: (node: NodeAddress) => void;
+	readonly onNodeAdded: (node: NodeAddress) => void;
 	/** With --exit-when-done: called when every node has finished its search range. */
-	readonly allDone: () => void;
+	readonly onAllDone: () => void;
 }
 
 /** Shows the user what happens in a cluster: either the live view on the terminal, or plain lines. */
 export interface ClusterOutput {
 	/** Shows a line of a node's log. */
-	readonly logged: (line: string) => void;
+	readonly showLogLine: (line: string) => void;
 	/** Shows a message of the supervisor itself. */
-	readonly say: (line: string, tone?: Tone) => void;
+	readonly report: (line: string, tone?: Tone) => void;
 	/** Called when the cluster begins to shut down. */
-	readonly ending: () => void;
+	readonly onStopping: () => void;
 	/** Restores the terminal, and prints a last message. */
 	readonly close: (lastMessage?: string) => void;
 }
@@ -62,7 +62,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		this.#dependencies = dependencies;
 		this.#checks = createSharedChecks(config.nice);
 		for (let index = 0; index < config.nodes; index++)
-			this.#createMember(givenPeers(index, config.nodes, config.links).map((peer) => this.members[peer]!.port));
+			this.#createMember(initialPeers(index, config.nodes, config.links).map((peer) => this.members[peer]!.port));
 	}
 
 	#createMember(peers: readonly number[]): Member {
@@ -70,7 +70,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const index = this.members.length;
 		const member: Member = {
 			port: clusterPort(this.#config, index),
-			http: this.#dependencies.httpPorts + index,
+			http: this.#dependencies.firstHttpPort + index,
 			peers,
 			// --listeners N and --ours N each apply to the last N of the initial nodes. Nodes that are added later are listeners.
 			isListener: index >= nodes - listeners,
@@ -132,14 +132,14 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const log = this.#openLog(logPath, port);
 		const process = this.#dependencies.start(member, {
 			onLog: (line) => {
-				this.#output.logged(line);
+				this.#output.showLogLine(line);
 				log.write(`${line}\n`);
 			},
 			onStderr: log.write,
 			onHeld: (count) => this.update(member, { heldMessages: count }),
 			onCheck: (request) => void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
 		});
-		if (!isRestart) this.#output.say(`node ${port}: pid ${process.pid}, log in ${logPath}`);
+		if (!isRestart) this.#output.report(`node ${port}: pid ${process.pid}, log in ${logPath}`);
 		this.update(member, { process, endedAt: null, restartsAt: null, heldMessages: null });
 		const ended = process.ended.then((exit) => {
 			log.close();
@@ -147,7 +147,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			return exit;
 		});
 		if (await process.listening) {
-			if (isRestart) this.#output.say(`node ${port}: started again, pid ${process.pid}`);
+			if (isRestart) this.#output.report(`node ${port}: started again, pid ${process.pid}`);
 			this.sendConditions(member);
 			return void ended.then((exit) => this.#onExit(member, exit));
 		}
@@ -163,17 +163,17 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	#onExit(member: Member, exit: ExitStatus): void {
 		const { port } = member;
 		if (!this.#isRunning) return;
-		if (exit.hasLeftClass === true) return this.#output.say(`node ${port} left the class`);
-		if (member.isKilled) return this.#output.say(`node ${port} was killed from the page; it stays down until it is started there`);
+		if (exit.hasLeftClass === true) return this.#output.report(`node ${port} left the class`);
+		if (member.isKilled) return this.#output.report(`node ${port} was killed from the page; it stays down until it is started there`);
 		const isFinished = this.#config["exit-when-done"] && exit.isSuccess;
 		if (!isFinished) return this.#scheduleRestart(member, `node ${port} ${exit.description}`, exit.stderrTail);
-		this.#output.say(`node ${port}: done`);
+		this.#output.report(`node ${port}: done`);
 		this.#finished.add(member);
-		if (this.#finished.size === this.members.length) this.#dependencies.allDone();
+		if (this.#finished.size === this.members.length) this.#dependencies.onAllDone();
 	}
 
 	#scheduleRestart(member: Member, reason: string, stderrTail = ""): void {
-		this.#output.say(`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(), "warn");
+		this.#output.report(`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(), "warn");
 		const restartsAt = (Date.now() + RESTART_DELAY_MS) / 1_000;
 		this.update(member, { restartsAt });
 		// If a user starts the node earlier, member.restartsAt changes, which cancels this restart.
@@ -206,10 +206,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	/** Adds a node without starting it. Returns its port, or null if the cluster is full or the next port belongs to the dashboard. */
 	addStopped(): number | null {
 		const port = clusterPort(this.#config, this.members.length);
-		if (this.members.length === CLUSTER_NODES_MAX || port === this.#config.http) return null;
+		if (this.members.length === MAX_CLUSTER_NODES || port === this.#config.http) return null;
 		const member = this.#createMember(this.#choosePeers());
 		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
-		if (this.#isRunning) this.#dependencies.added(addressOf(member));
+		if (this.#isRunning) this.#dependencies.onNodeAdded(addressOf(member));
 		return port;
 	}
 
@@ -234,7 +234,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		try {
 			file = openSync(path, "a");
 		} catch (error) {
-			this.#output.say(`node ${port} runs without a log: ${(error as Error).message}`, "warn");
+			this.#output.report(`node ${port} runs without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
 		// When writing works again after a failure, the file gets the same warning that a standalone node would log.

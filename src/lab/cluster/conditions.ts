@@ -2,7 +2,7 @@
 // Users can delay all messages, pause them and step through them, and cut and reconnect links. This class only sends the conditions to the nodes; each
 // node applies them to its own messages (daemon/link-conditioner.ts).
 import type { ConditionerMessage } from "../../daemon/link-conditioner.ts";
-import { type ClusterState, DELAY_MAX_MS, type Lesson } from "../../http/contract.ts";
+import { type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import type { NodeProcess } from "./node-process.ts";
 
@@ -67,7 +67,7 @@ export abstract class ClusterConditions {
 	}
 
 	delay(ms: number): void {
-		this.#setConditions({ delay_ms: Math.min(Math.max(0, Math.round(ms)), DELAY_MAX_MS) });
+		this.#setConditions({ delay_ms: Math.min(Math.max(0, Math.round(ms)), MAX_DELAY_MS) });
 	}
 
 	pause(): void {

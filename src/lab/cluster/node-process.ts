@@ -2,7 +2,7 @@
 // ../programs/programs.ts implements it for users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
-import { IN_CLUSTER, type StartReport } from "../../cli/run.ts";
+import { IN_CLUSTER_VARIABLE, type StartReport } from "../../cli/run.ts";
 import type { ClusterConfig } from "../../config/options.ts";
 import { environmentName } from "../../config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../daemon/shared-checks.ts";
@@ -67,7 +67,7 @@ export function startOwnNode(member: Member, config: ClusterConfig, shared: Read
 		// Otherwise closing the console window would kill the node before it can save its work.
 		detached: IS_WINDOWS,
 		execArgv: [...process.execArgv, ...LOW_MEMORY.flags, ...(config.throttle < 100 ? THROTTLED_FLAGS : [])],
-		env: { ...LOW_MEMORY.environment, ...Object.fromEntries(environment), [IN_CLUSTER]: "yes" },
+		env: { ...LOW_MEMORY.environment, ...Object.fromEntries(environment), [IN_CLUSTER_VARIABLE]: "yes" },
 	});
 	createInterface({ input: child.stdout! }).on("line", events.onLog);
 	const ended = waitForExit(child);

@@ -5,7 +5,7 @@
 export const PARTS = ["1", "2", "3", "4", "5a", "5b", "6", "7"] as const;
 export type Part = (typeof PARTS)[number];
 
-export const TITLE_OF: Readonly<Record<Part, string>> = {
+export const PART_TITLES: Readonly<Record<Part, string>> = {
 	"1": "answers PING",
 	"2": "reads messages from the byte stream, and survives invalid input",
 	"3": "connects to its peers, pings them and evicts silent ones",
@@ -164,7 +164,7 @@ export function checksUpTo(part: Part): CheckId[] {
 }
 
 /** Rules of the protocol that are not tested, with the reason. */
-export const LEFT_OUT: readonly (readonly [section: number, sentence: string, why: string])[] = [
+export const UNTESTED_RULES: readonly (readonly [section: number, sentence: string, why: string])[] = [
 	[3, "Each routine starts after a random delay of up to 2 s.", "the judge does not see when a process started its timers"],
 	[3, "Peers that were silent for more than 10 s leave the peer list.", 'the list is not visible; the check "evicts" tests the effect'],
 	[4, "When a link closes, its node remains a peer.", "the list is not visible, and the node reconnects to a configured peer in any case"],

@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { dealPorts } from "../../platform/free-ports.ts";
+import { createPortAllocator } from "../../platform/free-ports.ts";
 import { type Check, type CheckId, CHECKS, TRIALS } from "./checks.ts";
 import { type Entry, explainInvalid, messageOf } from "./conversation.ts";
 import type { NodeUnderTest } from "./dependencies.ts";
@@ -64,7 +64,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 	const wantedChecks = (name: keyof typeof TRIALS): CheckId[] => options.checks.filter((id) => id in TRIALS[name]);
 	const invariants = wantedChecks("always") as InvariantId[];
 	const names = trialsNeededFor(options.checks);
-	const ports = dealPorts(PORTS_PER_TRIAL, PORT_RANGE);
+	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-judge-"));
 	try {
 		// Each trial gets its own range of consecutive ports.

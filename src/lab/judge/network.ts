@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandError } from "../../cli/endings.ts";
+import { CommandError } from "../../cli/shutdown.ts";
 import type { LogEntry, MessageEntry } from "../../http/contract.ts";
-import { dealPorts } from "../../platform/free-ports.ts";
+import { createPortAllocator } from "../../platform/free-ports.ts";
 import { nodesCutOffFrom } from "../cluster/conditions.ts";
 import { type Program, Programs } from "../programs/programs.ts";
-import { givenPeers } from "../programs/topology.ts";
+import { initialPeers } from "../programs/topology.ts";
 import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
 
 const NODE_COUNT = 25;
@@ -86,7 +86,7 @@ interface NetworkOptions {
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
 	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 uses the same ranges, so both can run at the same time.
-	const ports = dealPorts(PORTS_PER_TRIAL, PORT_RANGE);
+	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
 	const network = new TestNetwork(options, await ports.row(), folder);
 	options.report(`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`);
 	try {
@@ -170,7 +170,7 @@ class TestNetwork {
 	}
 
 	async #startNode(id: number): Promise<void> {
-		const peers = givenPeers(id - this.#firstId, NODE_COUNT, INITIAL_LINKS).map((index) => this.#firstId + index);
+		const peers = initialPeers(id - this.#firstId, NODE_COUNT, INITIAL_LINKS).map((index) => this.#firstId + index);
 		const isReachable = (peer: number): boolean => !nodesCutOffFrom(id, this.#cutLinks).includes(peer);
 		// A restarted node needs at least one peer whose link is not cut.
 		if (!peers.some(isReachable)) peers.push(...[...this.#running.keys()].filter(isReachable).slice(0, 1));

@@ -8,7 +8,7 @@ import { parseMessage } from "../../protocol/messages/parse.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { type Host, Connections } from "../../simulation/connections.ts";
 import { SimulatedNode } from "../../simulation/network.ts";
-import { Chance } from "../../simulation/random.ts";
+import { SeededRandom } from "../../simulation/random.ts";
 import type { CheckId } from "./checks.ts";
 import type { Connection, TrialDependencies } from "./dependencies.ts";
 import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_TIMEOUT_MS } from "./trial.ts";
@@ -82,14 +82,14 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 
 /** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
 function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDependencies {
-	const chance = new Chance(SEED);
+	const chance = new SeededRandom(SEED);
 	const isLoopback = true;
 	const connections = new Connections(clock, chance, isLoopback);
-	connections.mostDelayMs = MAX_DELAY_MS;
+	connections.maxDelayMs = MAX_DELAY_MS;
 	let nextMessageId = 1;
 	return {
 		now: () => clock.now,
-		sleep: (ms) => new Promise((resolve) => clock.in(ms, resolve)),
+		sleep: (ms) => new Promise((resolve) => clock.after(ms, resolve)),
 		pollIntervalMs: POLL_INTERVAL_MS,
 		connect: (port) =>
 			new Promise((resolve, reject) => {
@@ -106,7 +106,7 @@ function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDe
 		start: (port, peers) => {
 			const options = { id: port, peers: peers.map((peer) => `${HOST}:${peer}`), primeTtl: PRIME_TTL, firstMessageId: nextMessageId };
 			nextMessageId += MESSAGE_IDS_PER_START;
-			const node = new SimulatedNode(options, { clock, chance, connections, respond, onPassed: () => {} });
+			const node = new SimulatedNode(options, { clock, chance, connections, respond, onMessage: () => {} });
 			node.start();
 			return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
 		},

@@ -17,7 +17,7 @@ const MAX_UNREAD_BYTES = 1_048_576;
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
 /** The limit for lines on one connection: many times what a node sends in a busy network of 100. */
-const PROGRAM_RATE: Rate = { burst: 1_000, eachSecond: 100 };
+const PROGRAM_RATE: Rate = { burst: 1_000, perSecond: 100 };
 
 interface TranslatorOptions {
 	/** The id from which the relay injects test broadcasts. In the copies that a program forwards, it is replaced by the program's own id. */

@@ -9,13 +9,13 @@ import { attempt } from "../../common/attempt.ts";
 import { printableName } from "../../common/printable-name.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Lesson, Student as ShownStudent } from "../../http/contract.ts";
-import { type Find, RUMOUR } from "../../http/finds.ts";
+import { type Find, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { fieldsOf, listOf, parseLike, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
 import { readLines, sendMessage } from "./lines.ts";
-import type { FromClass, FromStudent, JoinRequest, LinkEvent } from "./messages.ts";
+import type { TeacherMessage, StudentMessage, JoinRequest, LinkEvent } from "./messages.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
 
@@ -25,7 +25,7 @@ const IDLE_TIMEOUT_MS = 20_000;
 const MAX_PENDING_CONNECTIONS = 128;
 const MAX_NAME_CHARACTERS = 24;
 /** Enough for a program with ten links, each with a hundred messages a second. */
-const STUDENT_RATE: Rate = { burst: 3_000, eachSecond: 1_000 };
+const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
 const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSuccess: true, stderrTail: "", hasLeftClass: true };
 
 /** What class.json stores about a student. When the file is read, these values replace missing or invalid ones. */
@@ -70,7 +70,7 @@ interface ClassroomOptions {
 	/** Asks the cluster to start this node. The cluster then calls Classroom.start(). */
 	readonly startNode: (id: number) => void;
 	/** Called whenever `students` has changed. */
-	readonly changed: () => void;
+	readonly onChange: () => void;
 }
 
 export class Classroom {
@@ -78,7 +78,7 @@ export class Classroom {
 	readonly #recordsFile: string;
 	readonly #options: ClassroomOptions;
 	readonly #students: Student[] = [];
-	readonly #server = createServer((socket) => this.enter(socket)).unref();
+	readonly #server = createServer((socket) => this.accept(socket)).unref();
 	readonly #pending = new PendingConnections<Duplex>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
@@ -112,7 +112,7 @@ export class Classroom {
 	}
 
 	/** Called once the cluster is running; until then, students who connect have to wait. `finds` returns the primes that the network has found. */
-	begin(finds: () => readonly Find[]): void {
+	admitStudents(finds: () => readonly Find[]): void {
 		this.#finds = finds;
 		// After a restart of the class, the programs find the same primes again. The original finders must keep the credit.
 		for (const { exponent, finder, found } of finds()) this.#options.relay.creditFinder(exponent, finder, found * 1_000);
@@ -120,7 +120,7 @@ export class Classroom {
 	}
 
 	/** Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines. Its first message must be a request to join. */
-	enter(socket: Duplex): void {
+	accept(socket: Duplex): void {
 		let hasAskedToJoin = false;
 		let student: Student | null = null;
 		const idleTimer = setTimeout(() => socket.destroy(), IDLE_TIMEOUT_MS).unref();
@@ -133,7 +133,7 @@ export class Classroom {
 			clearTimeout(idleTimer);
 		});
 		const onLine = (line: string): void => {
-			const message = attempt<Partial<FromStudent> | null>(() => JSON.parse(line), null);
+			const message = attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null);
 			if (student !== null && message !== null) return this.#handleMessage(student, message);
 			if (hasAskedToJoin) return;
 			if (message?.type !== "joins") return void socket.destroy();
@@ -211,7 +211,7 @@ export class Classroom {
 		return { node, pid: process.pid, listening: connection?.listening.promise ?? Promise.resolve(false), ended, stop: kill, kill };
 	}
 
-	#handleMessage(student: Student, message: Partial<FromStudent>): void {
+	#handleMessage(student: Student, message: Partial<StudentMessage>): void {
 		const { record } = student;
 		if (message.type === "listens") {
 			student.connection?.listening.resolve(true);
@@ -239,7 +239,7 @@ export class Classroom {
 		if (student.condition === condition && condition !== "judged") return;
 		student.condition = condition;
 		student.since = Date.now() / 1_000;
-		this.#options.changed();
+		this.#options.onChange();
 	}
 
 	get students(): Lesson["students"] {
@@ -267,7 +267,7 @@ export class Classroom {
 	async #save(): Promise<void> {
 		const records = this.#students.map(({ record }) => record);
 		await writeAtomically(this.#recordsFile, [JSON.stringify({ students: records }, null, "\t")]);
-		const finds = this.#finds().filter(({ exponent }) => exponent !== RUMOUR);
+		const finds = this.#finds().filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
 		const rows = records.map(({ id, name, level, next, passed }) => {
 			const primes = finds.filter(({ finder }) => finder === id).map(({ exponent }) => `2^${exponent} - 1`);
 			return [name, id, level, passed.map((at) => new Date(at * 1_000).toISOString()).join(" "), next, primes.join(", ")];
@@ -285,11 +285,11 @@ async function closePreviousConnection(student: Student | undefined): Promise<vo
 	await new Promise(setImmediate);
 }
 
-function sendTo({ connection }: Student, message: FromClass): void {
+function sendTo({ connection }: Student, message: TeacherMessage): void {
 	if (connection !== null) sendMessage(connection.socket, message);
 }
 
-function isLinkEvent(message: Partial<FromStudent>): message is LinkEvent {
+function isLinkEvent(message: Partial<StudentMessage>): message is LinkEvent {
 	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
 	const isTextValid = message.type !== "says" || (typeof message.text === "string" && !message.text.includes("\n"));
 	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && isTextValid;

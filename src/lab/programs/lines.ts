@@ -2,7 +2,7 @@
 import type { Duplex } from "node:stream";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { LineSplitter } from "../../net/line-splitter.ts";
-import type { FromClass, FromStudent } from "./messages.ts";
+import type { TeacherMessage, StudentMessage } from "./messages.ts";
 
 /** The same limit as in the protocol between nodes. */
 const MAX_LINE_BYTES = 65_536;
@@ -16,7 +16,7 @@ interface RateLimit {
 	readonly onExceeded: () => void;
 }
 
-export function sendMessage(socket: Duplex, message: FromClass | FromStudent): void {
+export function sendMessage(socket: Duplex, message: TeacherMessage | StudentMessage): void {
 	socket.write(`${JSON.stringify(message)}\n`);
 }
 

@@ -12,7 +12,7 @@ export type LinkEnds = Readonly<Record<"link" | "from" | "to", number>>;
 export type JoinRequest = { readonly type: "joins"; readonly name: string; readonly key?: string; readonly id?: number };
 
 /** What a student sends to the teacher. */
-export type FromStudent =
+export type StudentMessage =
 	| LinkEvent
 	| JoinRequest
 	/** The student's node now accepts connections. `isJudged` is true if the judge, the course's conformance test, now starts to test it. */
@@ -25,7 +25,7 @@ export type FromStudent =
 	| { readonly type: "ends"; readonly words: string };
 
 /** What the teacher sends to a student. */
-export type FromClass =
+export type TeacherMessage =
 	| LinkEvent
 	| Welcome
 	/** Another node has joined, and can now be dialled. */

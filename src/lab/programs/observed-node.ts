@@ -1,12 +1,12 @@
 // A user's program has no HTTP API, so the page cannot ask it for its state. This class infers the state (peers, largest prime, message log) from the
 // messages that the relay sees it send and receive, and presents it as a NodeView, the same interface through which the page reads our own nodes.
-import { count, MessageLog } from "../../daemon/reports/message-log.ts";
+import { increment, MessageLog } from "../../daemon/reports/message-log.ts";
 import { mersenneDigits } from "../../daemon/reports/node-state.ts";
 import { type LinkState, type MessageEntry, NO_SEARCH, type NodeState, type NodeView } from "../../http/contract.ts";
 import { STALE_AFTER_MS } from "../../protocol/base/limits.ts";
 import type { Message, Received } from "../../protocol/base/messages.ts";
 import { SeenMessages } from "../../protocol/base/seen-messages.ts";
-import { isKnown } from "../../search/exponents.ts";
+import { isKnownMersenne } from "../../search/exponents.ts";
 
 export interface ParsedLine {
 	readonly text: string;
@@ -50,7 +50,7 @@ export class ObservedNode implements NodeView {
 	recordReceived(peer: number, { parsed }: ParsedLine): void {
 		const timestamp = Date.now() / 1_000;
 		if (parsed.kind === "fault") {
-			count(this.log.counts.faults, parsed.fault.code);
+			increment(this.log.counts.faults, parsed.fault.code);
 			return this.log.add({ error: Object.values(parsed.fault).join(" "), timestamp, received: true, peer });
 		}
 		const message = summaryOf(parsed);
@@ -63,7 +63,7 @@ export class ObservedNode implements NodeView {
 	#record(entry: MessageEntry): void {
 		this.log.add(entry);
 		const { data: exponent, msg_originator, timestamp } = entry;
-		if (exponent === null || exponent === FIRST_EXPONENT || !isKnown(exponent)) return;
+		if (exponent === null || exponent === FIRST_EXPONENT || !isKnownMersenne(exponent)) return;
 		const finder = this.#dependencies.creditFinder(exponent, msg_originator);
 		const known = this.log.acceptedPrimes.find((discovery) => discovery.exponent === exponent);
 		if (known?.finder !== finder) this.log.discovered({ exponent, finder, timestamp });

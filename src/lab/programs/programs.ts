@@ -50,7 +50,7 @@ export class Programs {
 		this.#options = options;
 		this.relay = new Relay(injectorId);
 		this.#translator = new AddressTranslator({ injectorId, warn, onFlood, sendToRelay });
-		this.introduce(injectorId);
+		this.makeReachable(injectorId);
 	}
 
 	/** Listens on the ports at which these nodes are dialled. Rejects if one of the ports is in use. */
@@ -59,7 +59,7 @@ export class Programs {
 	}
 
 	/** Makes a node reachable for the programs on this machine, wherever it runs. */
-	introduce(id: number): void {
+	makeReachable(id: number): void {
 		void this.#translator.openProxy(id);
 	}
 
@@ -81,7 +81,7 @@ export class Programs {
 }
 
 /** Adapts a program to the interface that a cluster supervises. The relay applies the network conditions for it, and this process serves its HTTP API. */
-export function nodeOfProgram({ port: id, http }: Member, program: Program, relay: Relay): NodeProcess {
+export function asNodeProcess({ port: id, http }: Member, program: Program, relay: Relay): NodeProcess {
 	const { node, ended, kill } = program;
 	const control = {
 		sleep: () => void (node.isAwake = false),

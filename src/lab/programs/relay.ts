@@ -14,7 +14,7 @@ const FIRST_BROADCAST_ID = 1_000_000_000;
 /** How long the link on which a test broadcast was injected stays open. The node has forwarded it by then. */
 const INJECTION_LINK_MS = 1_500;
 /** Limits the new PRIMEs that one node originates, since every other node has to forward each of them. A search begins with about 20 primes. */
-const ANNOUNCEMENT_RATE: Rate = { burst: 50, eachSecond: 1 };
+const ANNOUNCEMENT_RATE: Rate = { burst: 50, perSecond: 1 };
 
 /** A program that is connected to the relay. */
 interface Participant {
@@ -80,7 +80,7 @@ export class Relay {
 		const participant = this.#participants.get(id);
 		if (participant === undefined) return;
 		if (message.type === "conditions") participant.isPaused = message.conditions.isPaused;
-		participant.conditioner.take(message);
+		participant.conditioner.handleCommand(message);
 	}
 
 	/**

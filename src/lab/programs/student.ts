@@ -10,13 +10,13 @@ import { hostname, networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandError, onEndSignal } from "../../cli/endings.ts";
+import { CommandError, onStopSignal } from "../../cli/shutdown.ts";
 import type { Address } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
-import type { FromClass, FromStudent, JoinRequest, Welcome } from "./messages.ts";
+import type { TeacherMessage, StudentMessage, JoinRequest, Welcome } from "./messages.ts";
 import { startProgram, waitUntilListening } from "./program-process.ts";
 import { PORT_OFFSET } from "./programs.ts";
 
@@ -50,7 +50,7 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 		throw new CommandError(`no class answers at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`);
 	});
 	const student = new Student(options);
-	onEndSignal(() => void student.exit());
+	onStopSignal(() => void student.exit());
 	const key = studentKey(name);
 	while (socket !== null) {
 		await student.attend(socket, { type: "joins", name, key });
@@ -70,7 +70,7 @@ class Student {
 	/** The node id that the teacher has assigned; 0 before the first welcome. */
 	#id = 0;
 	/** The latest status report of each type. They are sent again after a reconnection. */
-	readonly #reports = new Map<FromStudent["type"], FromStudent>();
+	readonly #reports = new Map<StudentMessage["type"], StudentMessage>();
 	#judging: Promise<void> = Promise.resolve();
 
 	constructor(options: StudentOptions) {
@@ -103,7 +103,7 @@ class Student {
 	}
 
 	#handleLine(line: string): void {
-		const message = attempt<FromClass | null>(() => JSON.parse(line), null);
+		const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
 		const { host, port } = this.#options.teacher;
 		if (message === null) void this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
 		else if (message.type === "welcome") void this.#onWelcome(message);
@@ -166,12 +166,12 @@ class Student {
 		print(`the judge passed your node up to level ${JUDGED_LEVELS.at(-1)}`);
 	}
 
-	#report(message: FromStudent): void {
+	#report(message: StudentMessage): void {
 		this.#reports.set(message.type, message);
 		this.#send(message);
 	}
 
-	#send(message: FromStudent): void {
+	#send(message: StudentMessage): void {
 		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES) sendMessage(this.#socket, message);
 	}
 }

@@ -2,7 +2,7 @@
 // With --links N they form a ring with chords (shortcuts across the ring), in which each node has about N links.
 
 /** Returns the indices of a node's initial peers. Each link is listed only at its later node, so that a node dials peers that were started before it. */
-export function givenPeers(index: number, nodeCount: number, linksPerNode: number | null): number[] {
+export function initialPeers(index: number, nodeCount: number, linksPerNode: number | null): number[] {
 	if (index === 0) return [];
 	if (linksPerNode === null) return [index - 1];
 	const peers = new Set([index - 1]);

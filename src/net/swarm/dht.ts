@@ -79,6 +79,6 @@ async function assertPortIsFree(port: number, address: string): Promise<void> {
 }
 
 /** Describes the ports that openDht() uses, such as "49737 to 49740". */
-export function portsFrom(port: number): string {
+export function describePorts(port: number): string {
 	return `${port} to ${port + NODE_COUNT - 1}`;
 }

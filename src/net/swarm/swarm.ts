@@ -3,7 +3,7 @@
 // connections to transport.ts, which makes them links. rendezvous.ts does the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
-import { addressOfKey, formatAddress, keyIn, parseHost } from "../../common/address.ts";
+import { addressOfKey, formatAddress, keyOfAddress, parseHost } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { PendingConnections } from "../admission.ts";
 import { READ_AHEAD_BYTES } from "../limits.ts";
@@ -26,8 +26,8 @@ const REPLACE_INTERVAL_MS = 2_000;
 export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap"> {
 	/** The name of the network. */
 	readonly name: string;
-	/** With fewer links than `least` the node searches often, and uses relays. With `most` it accepts few new ones. */
-	readonly links: { readonly least: number; readonly most: number };
+	/** With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few new ones. */
+	readonly links: { readonly min: number; readonly max: number };
 	/** For a metered connection: others cannot find this node. */
 	readonly isQuiet: boolean;
 	/** Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null: never relay. */
@@ -35,9 +35,9 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	/** Called after each search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
-	readonly onTable: (isReachable: boolean) => void;
+	readonly onDhtReachable: (isReachable: boolean) => void;
 	/** Called if the DHT answers but knows no other node of this network for a while, and nobody connects. */
-	readonly onNobody: () => void;
+	readonly onNobodyFound: () => void;
 }
 
 export class Swarm {
@@ -112,14 +112,14 @@ export class Swarm {
 		const keys = this.#isStopped ? null : await this.#rendezvous.search();
 		if (this.#isStopped) return;
 		const didAnswer = keys !== null;
-		if (didAnswer !== this.#doesDhtAnswer) this.#options.onTable(didAnswer);
+		if (didAnswer !== this.#doesDhtAnswer) this.#options.onDhtReachable(didAnswer);
 		this.#doesDhtAnswer = didAnswer;
 		if (didAnswer) this.#searches++;
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
 		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such a link is not alone.
-		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) this.#options.onNobody();
+		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) this.#options.onNobodyFound();
 	}
 
 	#scheduleSearch(ms: number): void {
@@ -129,12 +129,12 @@ export class Swarm {
 	}
 
 	get #needsLinks(): boolean {
-		return this.#linkCount < this.#options.links.least;
+		return this.#linkCount < this.#options.links.min;
 	}
 
 	/** Connects to an address that was found. Ends in a link or in dialFailed(). */
 	dial(address: string): void {
-		const key = keyIn(address)!;
+		const key = keyOfAddress(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
 		// Forget the key now; the outcome of this dial adds it again if a relay is still the only way.
@@ -166,7 +166,7 @@ export class Swarm {
 	/** Asked before hole punching for an inbound connection starts. Reports a refusal. */
 	#mayConnect(host: string): boolean {
 		const now = performance.now();
-		const hasRoom = this.#linkCount < this.#options.links.most || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
+		const hasRoom = this.#linkCount < this.#options.links.max || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
 		const reason = hasRoom ? this.#dependencies.gate.check(parseHost(host) ?? "", now) : "too many links";
 		if (reason !== undefined) this.#dependencies.refused(host, reason);
 		return reason === undefined;
@@ -201,7 +201,7 @@ export class Swarm {
 		this.#connecting.delete(stream);
 		const swarmKey = stream.remotePublicKey.toString("base64url");
 		const address = `udp:${formatAddress({ host, port: stream.rawStream.remotePort })}`;
-		if (direction === "accepted" && this.#linkCount >= this.#options.links.most) this.#replacedAtMs = performance.now();
+		if (direction === "accepted" && this.#linkCount >= this.#options.links.max) this.#replacedAtMs = performance.now();
 		this.#linkCount++;
 		duplex.once("close", () => this.#onLinkClosed());
 		this.#dependencies.connected({ stream: duplex, direction, isRelayed, address, host, binding, swarmKey });

@@ -1,6 +1,6 @@
 // Parses the messages of the base protocol: one JSON object per line, with six fields. Copies only known fields, each after checking its type and range.
 // Never throws: an invalid line is returned as a "fault", a protocol violation by the peer.
-import { MAX_ADDRESS_LENGTH, VALID_TTL_MAX, MAX_LOGGED_TYPE_LENGTH } from "./limits.ts";
+import { MAX_ADDRESS_LENGTH, MAX_VALID_TTL, MAX_LOGGED_TYPE_LENGTH } from "./limits.ts";
 
 /** The fields that every message has besides its type and data. */
 export interface Envelope {
@@ -99,7 +99,7 @@ function findBadEnvelopeField({ msg_id, msg_forwarder, msg_originator, ttl }: Wi
 	if (!isCount(msg_forwarder)) return "msg_forwarder";
 	if (!isCount(msg_id)) return "msg_id";
 	if (!isCount(msg_originator)) return "msg_originator";
-	return isCount(ttl) && ttl <= VALID_TTL_MAX ? undefined : "ttl";
+	return isCount(ttl) && ttl <= MAX_VALID_TTL ? undefined : "ttl";
 }
 
 function badField(field: BadField): Extract<Received<never>, { readonly kind: "fault" }> {

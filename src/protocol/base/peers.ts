@@ -1,5 +1,5 @@
 // The peer list of a node, by node id, and when each peer was last seen. node.ts uses it to choose recipients and to evict silent peers.
-import { MAX_INDIRECT_PEERS, PEERS_MAX } from "./limits.ts";
+import { MAX_INDIRECT_PEERS, MAX_PEERS } from "./limits.ts";
 import type { Prime } from "./messages.ts";
 
 /** Measures the silence of a peer. Time in which this node itself could not receive anything does not count. */
@@ -43,7 +43,7 @@ export class Peer extends Liveness {
 export class Peers extends Map<number, Peer> {
 	/** isDirect: the peer is connected to this node, rather than only named in a forwarded message. Part of the list is reserved for such peers. */
 	hasRoomFor(id: number, isDirect: boolean): boolean {
-		return this.has(id) || this.size < (isDirect ? PEERS_MAX : MAX_INDIRECT_PEERS);
+		return this.has(id) || this.size < (isDirect ? MAX_PEERS : MAX_INDIRECT_PEERS);
 	}
 
 	/** Adds the peer if it is new. Returns undefined if the list is full. */

@@ -1,12 +1,19 @@
 // The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and asks due() which routines to run.
-import { CATCH_UP_EVERY_MS, EVICT_EVERY_MS, GENERATE_EVERY_MS, PING_EVERY_MS, STALE_AFTER_MS, START_JITTER_MS } from "./limits.ts";
+import {
+	CATCH_UP_INTERVAL_MS,
+	EVICT_INTERVAL_MS,
+	GENERATE_INTERVAL_MS,
+	PING_INTERVAL_MS,
+	STALE_AFTER_MS,
+	START_JITTER_MS,
+} from "./limits.ts";
 
 export const TIMING = {
 	/** 0: search for the next prime at once after a find. */
-	generateEveryMs: GENERATE_EVERY_MS,
-	pingEveryMs: PING_EVERY_MS,
-	evictEveryMs: EVICT_EVERY_MS,
-	catchUpEveryMs: CATCH_UP_EVERY_MS,
+	generateEveryMs: GENERATE_INTERVAL_MS,
+	pingEveryMs: PING_INTERVAL_MS,
+	evictEveryMs: EVICT_INTERVAL_MS,
+	catchUpEveryMs: CATCH_UP_INTERVAL_MS,
 	staleAfterMs: STALE_AFTER_MS,
 };
 export type Timing = Readonly<typeof TIMING>;

@@ -1,7 +1,7 @@
 // Where other nodes can be reached, and which of them to dial. links.ts reports what happens to links (connections), and calls due() at nextDueAt.
 // This class works out addresses from links and messages. The two lists that schedule the dials are tcp-addresses.ts, and dht-addresses.ts for nodes that
 // were found in the distributed hash table (DHT).
-import { formatAddress, isName, keyIn, LOOPBACK, mayName, parseAddress, type Reach, reachOf } from "../../common/address.ts";
+import { formatAddress, isName, keyOfAddress, LOOPBACK, isAllowedFrom, parseAddress, type Reach, reachOf } from "../../common/address.ts";
 import type { Prime } from "../base/messages.ts";
 import type { NodeOptions } from "../events.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../limits.ts";
@@ -28,7 +28,7 @@ export class AddressBook {
 	}
 
 	/** Returns the addresses to dial now, and marks them as being dialled. */
-	due(now: number, isLinked: IsLinked): string[] {
+	takeDueAddresses(now: number, isLinked: IsLinked): string[] {
 		if (now < this.nextDueAt) return [];
 		// Addresses that are passed over are all reconsidered at the next full second, instead of at hundreds of different times.
 		const retryAt = (Math.floor(now / 1_000) + 1) * 1_000;
@@ -56,7 +56,7 @@ export class AddressBook {
 		const learnedFrom = link.path === "tcp" ? reachOf(link.opened.host) : "public";
 		if (advertised === undefined) return learnedFrom === "loopback" ? this.#addGuesses(now, link, id, false) : undefined;
 		const parsed = parseAddress(advertised);
-		if (parsed === undefined || !mayName(learnedFrom, parsed.host)) return;
+		if (parsed === undefined || !isAllowedFrom(learnedFrom, parsed.host)) return;
 		const address = formatAddress(parsed);
 		const wasLinked = id === link.peer;
 		if (wasLinked) this.tcp.dropGuesses(id, address);
@@ -66,7 +66,7 @@ export class AddressBook {
 	/** The peer on a new link has sent its id. If the link replaces another, returns the address of that one. */
 	onIdentified(now: number, link: PeerLink, id: number): string | null {
 		const address = link.redialAddress;
-		if (address !== null) return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.linkedInDht(now, address);
+		if (address !== null) return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.onDhtLinkOpened(now, address);
 		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if it restarts without its data.
 		this.#addGuesses(now, link, id, true);
 		return null;
@@ -80,22 +80,22 @@ export class AddressBook {
 	}
 
 	/** A dial has failed or a link has closed. Returns true if this is a configured peer's first failure since it last answered. */
-	lost(now: number, address: string): boolean {
-		if (keyIn(address) === undefined) return this.tcp.onLost(now, address);
+	onLost(now: number, address: string): boolean {
+		if (keyOfAddress(address) === undefined) return this.tcp.onLost(now, address);
 		this.dht.onLost(now, address);
 		return false;
 	}
 
-	found(now: number, addresses: readonly string[], wasOffline: boolean): void {
+	addDhtNodes(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		this.dht.onFound(now, addresses, wasOffline);
 	}
 
-	linkedInDht(now: number, address: string): string | null {
+	onDhtLinkOpened(now: number, address: string): string | null {
 		return this.dht.onLinked(now, address);
 	}
 
 	/** The TCP addresses worth storing for a restart: those that answered, except host names from internet peers, which may soon point elsewhere. */
-	answering(): { readonly address: string; readonly id: number }[] {
+	addressesToStore(): { readonly address: string; readonly id: number }[] {
 		return [...this.tcp.entries.values()]
 			.filter(({ hasAnswered }) => hasAnswered)
 			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))

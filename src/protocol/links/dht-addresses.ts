@@ -75,7 +75,7 @@ export class DhtAddresses {
 
 	/** When another dial may start. While links are missing, a few may run at once. With enough links, one starts at each rotation. */
 	#mayDialAt(): number {
-		const missingLinks = this.#linkLimits.least - this.#inState("inbound", "outbound").length;
+		const missingLinks = this.#linkLimits.min - this.#inState("inbound", "outbound").length;
 		const dials = this.#inState("dialling").length;
 		if (missingLinks > 0) return dials < Math.min(missingLinks, MAX_PARALLEL_DHT_DIALS) ? -Infinity : Infinity;
 		return dials === 0 ? this.#rotationAt : Infinity;
@@ -89,11 +89,11 @@ export class DhtAddresses {
 		const links = this.#inState("inbound", "outbound");
 		// An inbound link replaces only another inbound one, so that strangers cannot take over all links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
-		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.least;
+		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);
 		this.entries.set(address, { ...entry, state: isInbound ? "inbound" : "outbound", openedAt: now });
 		this.#updateNextDue();
-		if (!isRotation && links.length < this.#linkLimits.most) return null;
+		if (!isRotation && links.length < this.#linkLimits.max) return null;
 		return replaceable[this.#randomIndex(replaceable)]?.address ?? null;
 	}
 

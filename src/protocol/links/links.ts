@@ -4,7 +4,7 @@
 // 2. The first valid message "binds" the link to the sender's id. Later messages must carry the same id.
 // 3. The peer may prove that it has a key (key-proof.ts). While that link is open, no other link can be bound to its id without proving the same key.
 // 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts), or is a second link to the same node (duplicate-links.ts).
-import { formatAddress, isLoopback, keyIn, parseAddress } from "../../common/address.ts";
+import { formatAddress, isLoopback, keyOfAddress, parseAddress } from "../../common/address.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
 import { event, type LinkOpened, type NodeDependencies, type NodeOptions, type NodeOutput, type RestoredNode } from "../events.ts";
@@ -57,7 +57,7 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/** The link on which this node sends messages to the node with this id. */
-	to(id: number): PeerLink | undefined {
+	linkTo(id: number): PeerLink | undefined {
 		return this.#duplicates.active.get(id);
 	}
 
@@ -80,15 +80,15 @@ export class Links extends Map<number, PeerLink> {
 	// 1. Opening
 
 	dialDue(now: number): void {
-		for (const address of this.addressBook.due(now, this.#isLinked.bind(this)))
+		for (const address of this.addressBook.takeDueAddresses(now, this.#isLinked.bind(this)))
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
 	}
 
 	/** An address in the DHT (distributed hash table) names a key, so only a link that has proved this key counts. Any other address is matched by its id. */
 	#isLinked(id: number | null, address: string): boolean {
-		const key = keyIn(address);
+		const key = keyOfAddress(address);
 		if (key !== undefined) return [...this.values()].some(({ provedKey }) => provedKey === key);
-		return id !== null && this.to(id) !== undefined;
+		return id !== null && this.linkTo(id) !== undefined;
 	}
 
 	onDialFailed(now: number, address: string, reason: string): void {
@@ -174,7 +174,7 @@ export class Links extends Map<number, PeerLink> {
 
 		const overDht = swarmKey === undefined ? {} : { way: link.path, key: swarmKey };
 		this.#emit(event("link-opened", { peer: id, address, direction, ...overDht }));
-		const earlier = this.to(id);
+		const earlier = this.linkTo(id);
 		this.#duplicates.add(now, link);
 		if (swarmKey !== undefined) this.#duplicates.onKeyProved(link);
 		// Two links claim the same id without a proof. Find out whether the earlier one still works.
@@ -264,13 +264,13 @@ export class Links extends Map<number, PeerLink> {
 		this.#emit({ type: "unlinked", link: linkNumber });
 		this.#emit(event("link-closed", { peer: link.peer, reason, faults: link.faults }));
 		this.#duplicates.remove(link);
-		if (this.to(link.peer) === undefined) this.#toBase(now, { type: "unlinked", peer: link.peer });
+		if (this.linkTo(link.peer) === undefined) this.#toBase(now, { type: "unlinked", peer: link.peer });
 	}
 
 	/** Tells the address book that a dial or link has ended, unless a second DHT link to the node is open. True for a configured peer's first failure. */
 	#reportLost(now: number, address: string): boolean {
-		const isStillLinked = keyIn(address) !== undefined && this.#linksAt(address).length > 0;
-		return !isStillLinked && this.addressBook.lost(now, address);
+		const isStillLinked = keyOfAddress(address) !== undefined && this.#linksAt(address).length > 0;
+		return !isStillLinked && this.addressBook.onLost(now, address);
 	}
 
 	// Helpers

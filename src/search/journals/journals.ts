@@ -49,7 +49,7 @@ export class Journals {
 	}
 
 	/** Whether this node can no longer use its key, because its journal has forked, or was lost and no peer could be asked for it. */
-	get isKeySpent(): boolean {
+	get isKeyUnusable(): boolean {
 		return this.recovery.isGivenUp || this.forks.has(this.table.own.key);
 	}
 

@@ -25,7 +25,7 @@ export class Writer {
 		this.#journals = journals;
 	}
 
-	get pending(): number {
+	get pendingCount(): number {
 		return this.#pending.length;
 	}
 

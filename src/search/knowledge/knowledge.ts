@@ -3,7 +3,7 @@
 // which the results arrived. A key signs the results of one node, and is identified by a small number. The caller must verify factors before it adds them.
 import { LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
-import { FACTOR, packed, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
+import { FACTOR, packRecord, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
 import { agreeing, DUPLICATE, type Effect, effectOf, evaluate, type Evaluator, FIRST, IRRELEVANT, stateOf } from "./evaluation.ts";
 import { type Chunk, CHUNK_WIDTH, ExponentStates, FACTORED, OPEN, PRIME, type State, TESTED, UNCHECKED } from "./exponent-states.ts";
 import { type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
@@ -57,7 +57,7 @@ export class Knowledge {
 	/** Stores a result, updates the state of its exponent, and returns how the result compares with the earlier ones. */
 	add(key: number, record: ResultRecord): Effect {
 		const { exponent } = record;
-		const entry = { key, ...packed(record) };
+		const entry = { key, ...packRecord(record) };
 		const before = this.table.of(exponent);
 		const wasFactored = this.states.state(exponent) === FACTORED;
 		const count = this.table.insert(exponent, entry);

@@ -6,7 +6,7 @@
 // The last two kinds are chosen at random, so that a liar cannot know which false results would go unnoticed. Anybody can create keys, so the work that
 // untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks.
 import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
-import { type ResultRecord, saysPrime } from "../record.ts";
+import { type ResultRecord, claimsPrime } from "../record.ts";
 import type { PartDependencies } from "./events.ts";
 import type { Trust } from "./trust.ts";
 
@@ -81,7 +81,7 @@ export class Checks {
 		const { exponent } = record;
 		const { doubleCheck, activeTrustedCount, random, trust } = this.#dependencies;
 		if (record.kind === "factor") return;
-		if (saysPrime(record) && !this.#isLong(exponent)) {
+		if (claimsPrime(record) && !this.#isLong(exponent)) {
 			const primes = this.#claimedPrimes.get(key) ?? new Set();
 			if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
 		}

@@ -12,7 +12,7 @@ import { Knowledge } from "../knowledge/knowledge.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
-import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, saysPrime, toWire } from "../record.ts";
+import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
 import { Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type PartDependencies, type TestKind } from "./events.ts";
@@ -69,7 +69,7 @@ export class Evidence {
 	}
 
 	/** Whether the exponent needs no test. */
-	isSettled(exponent: number): boolean {
+	isResolved(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "open" && state !== "disputed";
 	}
@@ -108,7 +108,7 @@ export class Evidence {
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
 		}
-		if (saysPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isPrimeCheck && !isClaimed });
+		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isPrimeCheck && !isClaimed });
 		return this.#takeConsequences();
 	}
 
@@ -120,7 +120,7 @@ export class Evidence {
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
 		this.#rejectContradictingKeys(exponent);
-		if (saysPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
+		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
 
@@ -209,7 +209,7 @@ export class Evidence {
 		if (exponent !== null) {
 			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
 			this.#consequences.trusted.push(key);
-			for (const tested of this.knowledge.table.exponentsOf(key)) if (this.isSettled(tested)) this.#onResolved(tested);
+			for (const tested of this.knowledge.table.exponentsOf(key)) if (this.isResolved(tested)) this.#onResolved(tested);
 		}
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 	}

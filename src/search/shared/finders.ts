@@ -6,7 +6,7 @@ import { dropOldest } from "../../common/drop-oldest.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
 import { LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS, MIN_SHARED_EXPONENT } from "../limits.ts";
-import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, saysPrime, type WireRecord } from "../record.ts";
+import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, claimsPrime, type WireRecord } from "../record.ts";
 import type { Journal, PartDependencies } from "./events.ts";
 import type { Leases } from "./leases.ts";
 import { OWN, type Trust } from "./trust.ts";
@@ -43,7 +43,7 @@ export class Finders {
 	}
 
 	/** Somebody claims that the exponent gives a prime. At the first claim, notes who holds a lease on it: a key that leases it later did not find it. */
-	claimed(now: number, exponent: number): void {
+	onPrimeClaimed(now: number, exponent: number): void {
 		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
 		const { journals, hasBeenOnline } = this.#dependencies;
 		const hasPartners = journals.partners.active().length > 0;
@@ -69,7 +69,7 @@ export class Finders {
 		const { journals, trust } = this.#dependencies;
 		const witnesses = trust.trustedKeys.filter((witness) => witness !== claimant);
 		const testimonies = witnesses.map((witness) => this.#keysNamedBy(witness, exponent)).filter((keys) => keys.length > 0);
-		if (claimant === OWN || journals.isKeySpent) return testimonies;
+		if (claimant === OWN || journals.isKeyUnusable) return testimonies;
 		const seen = this.#observations.get(exponent);
 		const isUsable = seen !== undefined && seen.keys.length > 0 && (seen.isReliable || testimonies.length === 0);
 		// Observations are lost in a restart, but the statement in this node's journal is not.
@@ -78,7 +78,7 @@ export class Finders {
 
 	/** Reads the claims of primes and the statements about finders in a batch of a journal. */
 	onBatch(now: number, journal: Journal, batch: Batch): void {
-		for (const { exponent } of recordsOf(batch).filter(saysPrime)) this.claimed(now, exponent);
+		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.onPrimeClaimed(now, exponent);
 		for (const statement of batch.records.map(findersIn)) if (statement !== null) this.addStatement(journal.number, statement);
 	}
 
@@ -121,7 +121,7 @@ export class Finders {
 
 	/** The keys in a journal's statement about the exponent. If this node can no longer use its key, it ignores its own statements. */
 	#keysNamedBy(number: number, exponent: number): readonly string[] {
-		if (number === OWN && this.#dependencies.journals.isKeySpent) return [];
+		if (number === OWN && this.#dependencies.journals.isKeyUnusable) return [];
 		return this.#statements.get(number)?.find((statement) => statement.exponent === exponent)?.keys ?? [];
 	}
 }

@@ -22,9 +22,9 @@ export const LEASE_FANOUT = 6;
 /** Waiting lets one message carry many leases in a large network. */
 export const FORWARD_TIMING = { delayMs: 400, minIntervalMs: 1_000 };
 /** The rate limit of signature checks for each link. The burst lets a new node learn all leases. */
-const VERIFY_RATE_PER_LINK: Rate = { burst: 1_024, eachSecond: 30 };
+const VERIFY_RATE_PER_LINK: Rate = { burst: 1_024, perSecond: 30 };
 /** The rate limit for all untrusted keys together. A check takes a third of a millisecond, so this is a twentieth of a processor core. */
-const VERIFY_RATE_UNTRUSTED: Rate = { burst: 2_048, eachSecond: 150 };
+const VERIFY_RATE_UNTRUSTED: Rate = { burst: 2_048, perSecond: 150 };
 const MAX_PENDING_VERIFICATIONS = 1_000;
 /** A new partner that knows this fraction of the leases is not sent the others. It will receive them when they are renewed. */
 const ENOUGH_KNOWN_FRACTION = 3 / 4;

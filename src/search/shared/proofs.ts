@@ -195,7 +195,7 @@ export class Proofs {
 	/** Whether this node has a result of its own, and the exponent is not disputed. */
 	#isResolvedHere(exponent: number): boolean {
 		const { evidence } = this.#dependencies;
-		return evidence.isTestedHere(exponent) && evidence.isSettled(exponent);
+		return evidence.isTestedHere(exponent) && evidence.isResolved(exponent);
 	}
 
 	#offersOf(exponent: number): Offer[] {

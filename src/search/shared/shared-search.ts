@@ -4,10 +4,10 @@
 // - Journals publishes this node's results in a signed log, and replicates the logs of all other keys.
 // - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
 // - Finders decides who is credited with a prime, and Termination when the node may exit.
-import { Alone, type AloneInput } from "../alone.ts";
+import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
-import { exponentsAbove, isKnown } from "../exponents.ts";
+import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import { Journals, type JournalsOutput } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../limits.ts";
@@ -48,7 +48,7 @@ export class SharedSearch {
 	readonly finders: Finders;
 	readonly proofs: Proofs;
 	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. Every node tests them itself, and does not publish the results. */
-	readonly small: Alone;
+	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
 	readonly #termination = new Termination(this);
 	/** What the database returned. Set from the input "start" until "loaded". */
@@ -95,7 +95,7 @@ export class SharedSearch {
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
 		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
 		this.#smallDoneUpTo = smallRange.from - 1;
-		this.small = new Alone({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
+		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
 			this.#smallDoneUpTo = exponent;
 			this.evidence.knowledge.setSmallResult(exponent, isPrime);
 		});
@@ -134,7 +134,7 @@ export class SharedSearch {
 	}
 
 	/** Whether no exponent of the range needs a test, and all results of this node are in its journal. */
-	get isSettled(): boolean {
+	get isFinished(): boolean {
 		return this.#isLoaded && this.#termination.isFinished;
 	}
 
@@ -248,9 +248,9 @@ export class SharedSearch {
 		// A node leases blocks only after it has tested the small exponents. So if a lease is stored, their results are taken from the list of known primes.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
-			for (const exponent of exponentsAbove(this.#smallDoneUpTo)) {
+			for (const exponent of candidatesAbove(this.#smallDoneUpTo)) {
 				if (exponent >= MIN_SHARED_EXPONENT) break;
-				evidence.knowledge.setSmallResult(exponent, isKnown(exponent));
+				evidence.knowledge.setSmallResult(exponent, isKnownMersenne(exponent));
 			}
 		}
 		journals.restore(now, restored);
@@ -304,7 +304,7 @@ export class SharedSearch {
 	}
 
 	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
-	#feedSmallSearch(input: AloneInput): void {
+	#feedSmallSearch(input: SoloInput): void {
 		for (const output of this.small.handle(input)) if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
 	}
 
@@ -330,7 +330,7 @@ export class SharedSearch {
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
 	#publishListedFactors(now: number, factors: readonly ListedFactor[]): void {
-		const useful = factors.filter(({ exponent }) => !this.evidence.isSettled(exponent));
+		const useful = factors.filter(({ exponent }) => !this.evidence.isResolved(exponent));
 		const records = useful.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
 		this.#apply(now, this.evidence.addOwnResults(now, records));
 		for (const list of packFactors(useful)) this.journals.writer.add(now, list);

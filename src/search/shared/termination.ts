@@ -19,7 +19,7 @@ export class Termination {
 
 	/** Whether no exponent needs a test, and all results of this node are written to its journal. */
 	get isFinished(): boolean {
-		return this.#isRangeResolved && this.#search.journals.writer.pending === 0;
+		return this.#isRangeResolved && this.#search.journals.writer.pendingCount === 0;
 	}
 
 	get #isRangeResolved(): boolean {
@@ -43,9 +43,9 @@ export class Termination {
 	/** A node that can no longer use its key does not exit, because it first has to continue under a new one. */
 	mayExit(now: number): boolean {
 		const { journals, proofs, scheduler, tests } = this.#search;
-		if (this.#resolvedSince === null || journals.isKeySpent) return false;
+		if (this.#resolvedSince === null || journals.isKeyUnusable) return false;
 		if (now - this.#resolvedSince >= EXIT_TIMEOUT_MS) return true;
-		if (journals.writer.pending > 0 || tests.size > 0 || proofs.isBusy(now) || scheduler.leases.active.size > 0) return false;
+		if (journals.writer.pendingCount > 0 || tests.size > 0 || proofs.isBusy(now) || scheduler.leases.active.size > 0) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated;
 	}
 }

@@ -5,11 +5,11 @@ import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
-import { respondBy } from "../../protocol/custom-respond.ts";
+import { runCustomRespond } from "../../protocol/custom-respond.ts";
 import type { Respond } from "../../protocol/respond.ts";
-import { exponentsAbove, isKnown } from "../../search/exponents.ts";
+import { candidatesAbove, isKnownMersenne } from "../../search/exponents.ts";
 import { Clock, Timer } from "../../simulation/clock.ts";
-import { Chance } from "../../simulation/random.ts";
+import { SeededRandom } from "../../simulation/random.ts";
 import { DURATION_MS, FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, type Trace, type Transmission } from "./trace.ts";
 
 /** Slow enough for the visitor to see a message travel. */
@@ -24,7 +24,7 @@ const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 /** At the start the nodes form a line: each is configured with the previous one as its peer. */
 export function simulateNetwork(respond: Respond): Trace {
 	const clock = new Clock();
-	const chance = new Chance(11);
+	const chance = new SeededRandom(11);
 	const messages: Transmission[] = [];
 	const peerChanges: PeerChange[] = [];
 	const largestPrimes: LargestPrime[] = [];
@@ -53,7 +53,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const perform = (output: Output): void => {
 			if (output.type === "send") for (const to of output.to) send(to, output.message);
 			else if (output.type === "check")
-				feed({ type: "verdict", claim: output.claim, verdict: isKnown(output.claim.data) ? "prime" : "composite" });
+				feed({ type: "verdict", claim: output.claim, verdict: isKnownMersenne(output.claim.data) ? "prime" : "composite" });
 			else if (output.type === "search") search(output.above);
 			else if (output.type === "stop-search") currentSearchId++;
 			else if (output.type === "event" && output.event === "peer-joined") addPeer(output.facts.peer);
@@ -62,7 +62,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const search = (above: number): void => {
 			const searchId = ++currentSearchId;
 			const finish = () => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) });
-			clock.in(chance.between(...SEARCH_RANGE_MS), finish);
+			clock.after(chance.between(...SEARCH_RANGE_MS), finish);
 		};
 		const recordPeerChange = (peer: number, isAdded: boolean) => peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
 		/** There are no connections to open here, so a new peer can be reached at once. */
@@ -78,7 +78,8 @@ export function simulateNetwork(respond: Respond): Trace {
 			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, type: message.msg_type, ...content });
 			clock.at(arrivesAt, () => receiver.receive(message));
 		};
-		const receive = (message: Message): void => respondBy(respond, message, { id, base, refutes, ...BASE_RULES, toBase: feed, perform });
+		const receive = (message: Message): void =>
+			runCustomRespond(respond, message, { id, base, refutes, ...BASE_RULES, toBase: feed, perform });
 		const start = (): void => {
 			feed({ type: "start" });
 			for (const peer of assumedAlive) addPeer(peer);
@@ -91,6 +92,6 @@ export function simulateNetwork(respond: Respond): Trace {
 }
 
 function nextKnownPrime(above: number): number {
-	for (const exponent of exponentsAbove(above)) if (isKnown(exponent)) return exponent;
+	for (const exponent of candidatesAbove(above)) if (isKnownMersenne(exponent)) return exponent;
 	return above;
 }

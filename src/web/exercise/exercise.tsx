@@ -6,7 +6,7 @@ import { useClipboard } from "../common/clipboard.ts";
 import { classes, prefersReducedMotion, useAnimationFrames, useDrawingSize, useRedraw } from "../common/ui.tsx";
 import { currentDrafts, type Drafts, saveDrafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
-import { applyStep, FUNCTIONS, isUnedited, type Language, mistaken, solved } from "./functions.ts";
+import { applyStep, FUNCTIONS, isUnedited, type Language, withMistake, solutionOf } from "./functions.ts";
 import { describeError, describeFailure, headlineOf } from "./headline.ts";
 import { drawNetwork, drawTimeline } from "./picture.ts";
 import { NOT_CHECKED, RULES, type Verdict } from "./rules.ts";
@@ -80,14 +80,14 @@ export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, 
 	const { start, firstGapLine, mistakes } = FUNCTIONS[language];
 	const loadExample = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {
 		if (menu.value === "start") setCode(start);
-		else setCode(menu.value === "solved" ? solved(language) : mistaken(language, Number(menu.value)));
+		else setCode(menu.value === "solved" ? solutionOf(language) : withMistake(language, Number(menu.value)));
 		menu.value = "";
 	};
 	const hint = isUnedited(code, language) ? `Remove the ${language === "js" ? "//" : "#"} in line ${firstGapLine}.` : "";
 	const [title, caption] = result === null ? ["Twelve nodes, one function", "One moment ..."] : headlineOf(result, hint);
 	const verdicts = failure === null ? (result?.verdicts ?? []) : [];
 	const error = failure === null ? result?.errors[0] : undefined;
-	const isSolved = error === undefined && verdicts.length > 0 && verdicts.every(({ standing }) => standing === "holds");
+	const isSolved = error === undefined && verdicts.length > 0 && verdicts.every(({ status }) => status === "holds");
 	const errorLine = failure?.type === "load-error" ? failure.line : (error?.line ?? null);
 	return (
 		<main class={classes("exercise", (isBusy || failure !== null) && "outdated")} aria-busy={isBusy}>
@@ -189,26 +189,26 @@ interface RulesProps {
 
 /** The checklist. A rule that fails has an explanation, and only the first of these is expanded. */
 function Rules({ verdicts, codeAfterStep, onStep }: RulesProps) {
-	const firstFailing = verdicts.findIndex(({ standing }) => standing === "fails");
+	const firstFailing = verdicts.findIndex(({ status }) => status === "fails");
 	return (
 		<fieldset class="rules">
 			<legend>Rules</legend>
 			{RULES.map(({ text }, index) => {
-				const { standing, reason, messages } = verdicts[index] ?? NOT_CHECKED;
-				const fixedCode = standing === "fails" ? codeAfterStep(index + 1) : null;
+				const { status, reason, messages } = verdicts[index] ?? NOT_CHECKED;
+				const fixedCode = status === "fails" ? codeAfterStep(index + 1) : null;
 				return (
-					<div key={text} class={standing}>
+					<div key={text} class={status}>
 						<label>
 							<input
 								type="checkbox"
-								checked={standing === "holds"}
+								checked={status === "holds"}
 								aria-readonly="true"
-								aria-describedby={standing === "fails" ? `reason-${index}` : undefined}
+								aria-describedby={status === "fails" ? `reason-${index}` : undefined}
 								onClick={(event) => event.preventDefault()}
 							/>
 							{text}
 						</label>
-						{standing === "fails" && (
+						{status === "fails" && (
 							<details open={index === firstFailing}>
 								<summary id={`reason-${index}`}>{`But ${reason}.`}</summary>
 								<Messages messages={messages} reason={reason} />

@@ -185,14 +185,14 @@ export function isUnedited(code: string, language: Language): boolean {
 }
 
 /** The correct function: the last version of each passage. */
-export function solved(language: Language): string {
+export function solutionOf(language: Language): string {
 	return FUNCTIONS[language].passages.map((versions) => versions.at(-1)!.text).join("");
 }
 
 /** The correct function with one of the mistakes. */
-export function mistaken(language: Language, mistake: number): string {
+export function withMistake(language: Language, mistake: number): string {
 	const [, ...changes] = FUNCTIONS[language].mistakes[mistake]!;
-	return applyChanges(solved(language), changes);
+	return applyChanges(solutionOf(language), changes);
 }
 
 function applyChanges(code: string, changes: readonly Change[]): string {

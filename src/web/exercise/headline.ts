@@ -25,7 +25,7 @@ export function headlineOf({ trace, verdicts, errors }: Result, hint: string): r
 	if (reached < others - 1)
 		return ["They stay in touch, but news does not travel.", `A new prime reaches ${reached} of ${others} other nodes.`];
 	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
-	const unmet = verdicts.filter(({ standing }) => standing !== "holds").length;
+	const unmet = verdicts.filter(({ status }) => status !== "holds").length;
 	if (unmet > 0) return ["They gossip.", `${unmet === 1 ? "One rule is" : `${unmet} rules are`} not met yet. ${cost}`];
 	return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 }

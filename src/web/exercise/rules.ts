@@ -47,7 +47,7 @@ export const RULES: readonly Rule[] = [
 
 export interface Verdict {
 	/** "waits" means that the rule could not be checked yet, usually because it needs another rule. */
-	readonly standing: "holds" | "fails" | "waits";
+	readonly status: "holds" | "fails" | "waits";
 	/** Why it fails; "" if it does not. */
 	readonly reason: string;
 	/** The first messages of the failed check. */
@@ -63,7 +63,7 @@ interface ShownMessage {
 
 type Outcomes = ReadonlyMap<CheckId, SimulatedOutcome>;
 
-export const NOT_CHECKED: Verdict = { standing: "waits", reason: "", messages: [] };
+export const NOT_CHECKED: Verdict = { status: "waits", reason: "", messages: [] };
 const MAX_SHOWN_MESSAGES = 4;
 /** These are always shown for a PRIME. Apart from that, a field is shown only if the reason for the failure mentions it. */
 const PRIME_FIELDS = ["data", "ttl", "msg_originator"];
@@ -74,9 +74,9 @@ export function verdictsOf(outcomes: Outcomes): Verdict[] {
 	for (const { checks, needs = [] } of RULES) {
 		const results = checks.map((id) => outcomes.get(id));
 		const failed = results.find((result) => result?.outcome.is === "failed");
-		if (needs.some((index) => verdicts[index]!.standing !== "holds")) verdicts.push(NOT_CHECKED);
+		if (needs.some((index) => verdicts[index]!.status !== "holds")) verdicts.push(NOT_CHECKED);
 		else if (failed?.outcome.is === "failed") verdicts.push(explainFailure(failed.outcome.reason, failed.outcome.conversation, failed.id));
-		else verdicts.push(results.every((result) => result?.outcome.is === "passed") ? { ...NOT_CHECKED, standing: "holds" } : NOT_CHECKED);
+		else verdicts.push(results.every((result) => result?.outcome.is === "passed") ? { ...NOT_CHECKED, status: "holds" } : NOT_CHECKED);
 	}
 	return verdicts;
 }
@@ -94,7 +94,7 @@ function explainFailure(reason: string, conversation: readonly Entry[], nodeId: 
 		const [from, to] = by === "node" ? ["you", nameOf(peer)] : [nameOf(peer), "you"];
 		return { from, to, type, fields: names.map((name) => [name, replaceIds(String(message[name]))]) };
 	});
-	return { standing: "fails", reason: replaceIds(reason), messages };
+	return { status: "fails", reason: replaceIds(reason), messages };
 }
 
 /** How far a function gets in the levels of `gimps-node judge`, by which a class compares all programs. */

@@ -2,11 +2,11 @@
 // nodes in virtual time, inside the worker (worker.ts), and reports the same events as the server of a real cluster. Virtual time stands still except while
 // the nodes first connect, while a rumour spreads, and while nodes that were cut off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
-import { Finds, RUMOUR } from "../../http/finds.ts";
-import { givenPeers } from "../../lab/programs/topology.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import { initialPeers } from "../../lab/programs/topology.ts";
 import type { Respond } from "../../protocol/respond.ts";
 import { Simulation } from "../../simulation/network.ts";
-import { Chance } from "../../simulation/random.ts";
+import { SeededRandom } from "../../simulation/random.ts";
 import { FIRST_ID } from "./trace.ts";
 
 export interface Settings {
@@ -59,16 +59,16 @@ export class RumourNetwork {
 		this.#settings = settings;
 		this.#dependencies = dependencies;
 		const { nodes, links, delay } = settings;
-		const chance = new Chance(1);
-		const peersOf = (index: number) => (nodes <= MAX_RING_SIZE ? givenPeers(index, nodes, links) : randomPeers(index, links, chance));
+		const chance = new SeededRandom(1);
+		const peersOf = (index: number) => (nodes <= MAX_RING_SIZE ? initialPeers(index, nodes, links) : randomPeers(index, links, chance));
 		this.#simulation = new Simulation({
 			peers: Array.from({ length: nodes }, (_, index) => peersOf(index)),
 			firstPort: FIRST_ID,
-			mostDelayMs: delay,
+			maxDelayMs: delay,
 			seed: 7,
 			respond: dependencies.respond,
 			// Called whenever a node sends a message (`received` is null then) or receives one.
-			onPassed: ({ node, peer, message, received }) => {
+			onMessage: ({ node, peer, message, received }) => {
 				if (message.msg_type !== "PRIME") return;
 				const key = `${message.msg_originator}:${message.msg_id}`;
 				const isFirstMessage = this.#rumourKey === null;
@@ -82,7 +82,7 @@ export class RumourNetwork {
 				};
 				const messages = [{ ...message, timestamp, peer, ...flags }];
 				// `agreed` is when a node accepted the message. The originator's time marks the start of the rumour.
-				this.#finds.add(node, { exponent: RUMOUR, agreed: isFirstMessage ? timestamp : null, messages });
+				this.#finds.add(node, { exponent: TEST_BROADCAST_EXPONENT, agreed: isFirstMessage ? timestamp : null, messages });
 			},
 		});
 	}
@@ -132,7 +132,7 @@ export class RumourNetwork {
 
 	#advance(ms: number): void {
 		for (let elapsed = 0; elapsed < ms; elapsed += STEP_MS) {
-			this.#simulation.pass(STEP_MS);
+			this.#simulation.advance(STEP_MS);
 			this.#dependencies.onStep();
 		}
 	}
@@ -160,9 +160,9 @@ export class RumourNetwork {
 }
 
 /** Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones, so that a node has `links` links on average. */
-function randomPeers(index: number, links: number, chance: Chance): number[] {
+function randomPeers(index: number, links: number, chance: SeededRandom): number[] {
 	if (index === 0) return [];
 	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in turn.
 	const dialCount = index % 2 === 0 ? Math.ceil(links / 2) : Math.floor(links / 2);
-	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => chance.whole(0, index - 1))])];
+	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => chance.integer(0, index - 1))])];
 }

@@ -1,7 +1,7 @@
 // Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from the server). It works out which copy
 // reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a "position" in that replay runs from 0
 // to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure functions.
-import { type Find, type Hop, RUMOUR } from "../../http/finds.ts";
+import { type Find, type Hop, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
 
 /** One copy of the message, sent from one node to another. */
@@ -78,7 +78,7 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 	});
 	return {
 		find,
-		isRumour: find.exponent === RUMOUR,
+		isRumour: find.exponent === TEST_BROADCAST_EXPONENT,
 		/** In the order of arrival. */
 		transmissions,
 		/** For each node that has the message, its first copy, in the order of arrival. The originator's entry is null. */

@@ -5,7 +5,7 @@
 // Rumours are also a game, in which the user tries to stop them by cutting links; see useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { findKey, RUMOUR } from "../../http/finds.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { hasNumbers } from "../../http/schema.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
@@ -113,7 +113,7 @@ function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: Sh
 		redraw();
 		const response = await send(`${node}/rumour`);
 		if (!hasNumbers(response, "msg_originator", "msg_id")) return;
-		causes.set(findKey({ exponent: RUMOUR, finder: response.msg_originator, msg_id: response.msg_id }), cause);
+		causes.set(findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }), cause);
 		redraw();
 	};
 	/** Starts a rumour at the same node as the last one, so that the two can be compared. */

@@ -9,7 +9,7 @@ import { idOfKey } from "../../protocol/links/key-proof.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
 import { batchText, byteLength } from "../../search/batch.ts";
-import { dividesMersenne, isKnown, isMersenne, refutes } from "../../search/exponents.ts";
+import { dividesMersenne, isKnownMersenne, passesLucasLehmer, failsQuickCheck } from "../../search/exponents.ts";
 import { leaseText } from "../../search/payloads.ts";
 import { BroadcastTracker, type PassingBroadcast } from "./passing-broadcast.ts";
 import { clock, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
@@ -92,9 +92,9 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 	/** Verifies a peer's claim. The outcome of a real test is passed on, since it also counts as a result of this node. */
 	const check = async (exponent: number): Promise<void> => {
 		if (exponent < MIN_ENGINE_EXPONENT)
-			return feedLater({ type: "verdict", exponent, verdict: isMersenne(exponent) ? "prime" : "composite", outcome: null });
+			return feedLater({ type: "verdict", exponent, verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null });
 		const outcome = isCheckable(exponent) ? await tester.test(exponent) : null;
-		if (outcome === null) feedLater({ type: "verdict", exponent, verdict: isKnown(exponent) ? "known" : "unverified", outcome });
+		if (outcome === null) feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome });
 		else feedLater({ type: "verdict", exponent, verdict: outcome.res64 === PRIME_RESIDUE ? "prime" : "composite", outcome });
 	};
 	const core = startBrowserNode(
@@ -115,7 +115,7 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			challenge: () => hashText(String(crypto.getRandomValues(new Uint32Array(8)))),
 			sign,
 			hash: hashText,
-			refutes,
+			refutes: failsQuickCheck,
 			isFactor: dividesMersenne,
 			secondsPerCheck: (exponent) => (isCheckable(exponent) ? tester.estimateSeconds(exponent) : 0),
 			secondsPerTest: (exponent) => tester.estimateSeconds(exponent),

@@ -1,9 +1,9 @@
 // Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts calls the tracker for each message.
-// A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent RUMOUR (2).
+// A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent TEST_BROADCAST_EXPONENT (2).
 //
 // The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but so does the last hop of a real
 // broadcast, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
-import { RUMOUR } from "../../http/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
 export interface PassingBroadcast {
@@ -42,9 +42,9 @@ export class BroadcastTracker {
 		// 1. A new neighbour sends the largest prime that it knows.
 		const isFromNewNeighbour = nowMs - this.#connectedAt.get(peer)! < NEW_NEIGHBOUR_MS;
 		// 2. A neighbour introduces another node by repeating a prime that the other node found earlier.
-		const isOldPrime = message.data !== RUMOUR && acceptedExponents.includes(message.data);
+		const isOldPrime = message.data !== TEST_BROADCAST_EXPONENT && acceptedExponents.includes(message.data);
 		// 3. To introduce a node that has found no prime, a neighbour sends the dummy exponent in that node's name.
-		const isNewOriginator = message.data === RUMOUR && !this.#seenOriginators.has(msg_originator);
+		const isNewOriginator = message.data === TEST_BROADCAST_EXPONENT && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
 		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);
 		if (!isDuplicate && !isHousekeeping) this.latest = toBroadcast(message, peer);

@@ -2,7 +2,7 @@
 // The whole screen changes colour when a broadcast (a new prime or a test "rumour") passes through, so a room full of phones shows how it spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { RUMOUR } from "../../http/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
 import { HISTORY, latestRecordReached, Records, TIMED_EXPONENT } from "../audience/records.tsx";
 import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";
@@ -22,7 +22,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const url = new URL(".", location.href).href;
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
-	const colourClass = broadcast?.exponent === RUMOUR ? "rumour" : "prime";
+	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
 	const [title, caption] = broadcast !== null && isRecent ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
 		<main class={isFlashing ? `phone ${colourClass}` : "phone"}>
@@ -70,7 +70,8 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	const { exponent, originator, from, sentTo } = broadcast;
 	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
 	const passedOn = sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
-	if (exponent === RUMOUR) return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
+	if (exponent === TEST_BROADCAST_EXPONENT)
+		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	const prime = <Mersenne exponent={exponent} />;
 	if (from === null) return ["You found a prime", [prime, " is prime. The others do not take your word for it: each one checks it."]];
 	return [`${node.nameOf(originator)} found a prime`, [prime, `. ${node.nameOf(from)} told you. ${passedOn}`]];

@@ -10,7 +10,7 @@ import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
 import type { Want } from "../../search/payloads.ts";
-import { findersIn, packed } from "../../search/record.ts";
+import { findersIn, packRecord } from "../../search/record.ts";
 import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
 
 /**
@@ -76,7 +76,7 @@ export class BrowserStorage {
 			for (const { batch } of batches) {
 				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...finder, key: journalIndex });
 				for (const record of recordsOf(batch)) {
-					const { kind, high, low, shift } = packed(record);
+					const { kind, high, low, shift } = packRecord(record);
 					rows.push(journalIndex, record.exponent, kind, high, low, shift);
 				}
 			}

@@ -1,7 +1,7 @@
 // The page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the class has admitted the student and there is a
 // function to run. It relays the node's link events over one WebSocket to the teacher's program, and reports the student's progress there (see
 // src/lab/programs/messages.ts). After an interruption it reconnects, and gets the same node id again.
-import type { FromClass, FromStudent, LinkEvent } from "../../lab/programs/messages.ts";
+import type { TeacherMessage, StudentMessage, LinkEvent } from "../../lab/programs/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
 import type { Grade } from "../exercise/rules.ts";
 import { Watchdog } from "../exercise/watchdog.ts";
@@ -33,7 +33,7 @@ export class StudentNode {
 	#isRefused = false;
 	#socket: WebSocket | null = null;
 	#worker: Worker | null = null;
-	#welcome: Extract<FromClass, { readonly type: "welcome" }> | null = null;
+	#welcome: Extract<TeacherMessage, { readonly type: "welcome" }> | null = null;
 	#function: StudentFunction | null = null;
 	/** Why the student's code could not be run; "" if that has not happened. */
 	#failureReason = "";
@@ -71,7 +71,7 @@ export class StudentNode {
 			const joins = { type: "joins", name: this.#name, key: `${this.#browserKey} ${this.#name}` } as const;
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		});
-		socket.addEventListener("message", ({ data }) => this.#handleMessage(JSON.parse(String(data)) as FromClass));
+		socket.addEventListener("message", ({ data }) => this.#handleMessage(JSON.parse(String(data)) as TeacherMessage));
 		socket.addEventListener("close", () => {
 			this.#stopWorker();
 			this.isConnected = false;
@@ -80,7 +80,7 @@ export class StudentNode {
 		});
 	}
 
-	#handleMessage(message: FromClass): void {
+	#handleMessage(message: TeacherMessage): void {
 		if (message.type === "welcome") {
 			this.#welcome = message;
 			this.id = message.id;
@@ -139,7 +139,7 @@ export class StudentNode {
 		this.#worker?.postMessage(message, []);
 	}
 
-	#sendToClass(message: FromStudent): void {
+	#sendToClass(message: StudentMessage): void {
 		if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(JSON.stringify(message));
 	}
 }

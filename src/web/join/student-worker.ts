@@ -10,8 +10,8 @@ import { TIMING } from "../../protocol/base/routines.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
 import type { Respond } from "../../protocol/respond.ts";
-import { actionsOf } from "../../protocol/valid-actions.ts";
-import { isKnown, refutes } from "../../search/exponents.ts";
+import { callRespond } from "../../protocol/valid-actions.ts";
+import { isKnownMersenne, failsQuickCheck } from "../../search/exponents.ts";
 import { loadFunction, type Source } from "../exercise/load-function.ts";
 import { clock, engine, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
 
@@ -51,7 +51,7 @@ addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
 /** If the function throws, the message stays unanswered. The student sees the error in the exercise, which runs the same function. */
 const respond: Respond = (state, message) => {
 	try {
-		return actionsOf(studentsFunction, state, message);
+		return callRespond(studentsFunction, state, message);
 	} catch {
 		return [];
 	}
@@ -74,7 +74,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 		{
 			respond,
 			random: Math.random,
-			refutes,
+			refutes: failsQuickCheck,
 			// Claims take no time: they are not tested, but looked up in the list of known primes.
 			secondsPerCheck: () => 0,
 			// The next six are unused, since this node has no key and does not take part in a shared search.
@@ -90,7 +90,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 				test: ({ exponent }) => sendToEngine({ type: "test", exponent, resume: null }),
 				cancel: ({ exponent }) => sendToEngine({ type: "cancel", exponent }),
 				check: ({ exponent }) =>
-					feedLater({ type: "verdict", exponent, verdict: isKnown(exponent) ? "known" : "composite", outcome: null }),
+					feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "composite", outcome: null }),
 			},
 			observer: { performed: () => {}, write: () => {} },
 		},

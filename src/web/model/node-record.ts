@@ -1,6 +1,6 @@
 // What the page knows about one node: its last state, its latest messages, and whether it responds. Network (network.ts) updates it from the server's
 // events. All lists have a maximum length, whatever the node sends.
-import { type Fault, type LogLine, type Message, readLine, readState, type ShownState } from "../../http/reading.ts";
+import { type Violation, type LogLine, type Message, readLine, readState, type ShownState } from "../../http/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { isRoutine } from "./routine-messages.ts";
 
@@ -32,7 +32,7 @@ export class NodeRecord {
 	/** The messages that are not routine, stored a second time so that routine traffic cannot push them out. */
 	notable: readonly Message[] = [];
 	/** Protocol violations by its peers. */
-	violations: readonly Fault[] = [];
+	violations: readonly Violation[] = [];
 	violationCount = 0;
 	/** The message types seen so far. */
 	readonly types = new Set<string>();

@@ -1,7 +1,7 @@
 // The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
 // The "frontier" of a search is its lowest exponent that has no result yet.
 import { useRef } from "preact/hooks";
-import { longTest, type ShownSearch, stageWords } from "../../http/reading.ts";
+import { longTest, type ShownSearch, stageVerb } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
 import { formatCompact, formatDate, formatDuration, formatInt, joinNames, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 import { Memo, Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
@@ -195,7 +195,7 @@ function workRow(node: NodeRecord) {
 			<th scope="row" style={{ color: nodeColour(node.index) }}>
 				{node.name}
 			</th>
-			<td>{test ? [`${stageWords(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
+			<td>{test ? [`${stageVerb(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
 			<td>
 				{test && <progress value={test.done} aria-label={`Test of exponent ${test.exponent}`} />}
 				{test && ` ${Math.floor(100 * test.done)} %`}

@@ -25,10 +25,10 @@ it("shows a node that was started again as starting, and one that hangs as not a
 	} as unknown as LiveViewOptions);
 	try {
 		latest.reach.reachable = false;
-		view.ending();
+		view.onStopping();
 		expect(shown).toMatch(/Cole +does not answer/);
 		node.pid = 101;
-		view.ending();
+		view.onStopping();
 		expect(shown).toMatch(/Cole +starting/);
 	} finally {
 		view.close();

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bytesOf, wordsOfBytes } from "../../../src/engine/transform/words.ts";
+import { wordsToBytes, bytesToWords } from "../../../src/engine/transform/words.ts";
 import { randomBelow, residueBytes, seeded } from "../reference.ts";
 
 test("a residue that was converted to words and back is the same, for any exponent and length", () => {
@@ -14,8 +14,8 @@ test("a residue that was converted to words and back is the same, for any expone
 	] as const) {
 		for (const residue of [0n, 1n, (1n << BigInt(exponent)) - 2n, randomBelow(exponent, random)]) {
 			const bytes = residueBytes(residue, exponent);
-			expect(bytesOf(wordsOfBytes(bytes, exponent, length), exponent)).toEqual(bytes);
+			expect(wordsToBytes(bytesToWords(bytes, exponent, length), exponent)).toEqual(bytes);
 		}
 	}
-	expect(bytesOf(Int32Array.of(-1, ...new Int32Array(95)), 607)).toEqual(residueBytes((1n << 607n) - 2n, 607));
+	expect(wordsToBytes(Int32Array.of(-1, ...new Int32Array(95)), 607)).toEqual(residueBytes((1n << 607n) - 2n, 607));
 });

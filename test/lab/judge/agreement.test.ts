@@ -8,29 +8,29 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
 import type { SimulatedOutcome } from "../../../src/lab/judge/simulated.ts";
-import { FUNCTIONS, type Language, mistaken, solved } from "../../../src/web/exercise/functions.ts";
+import { FUNCTIONS, type Language, withMistake, solutionOf } from "../../../src/web/exercise/functions.ts";
 import { verdictsOf } from "../../../src/web/exercise/rules.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
-import { Ground } from "../../end-to-end/ground.ts";
+import { TestBed } from "../../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage } from "../../web/browser.ts";
 import { judged } from "./judged.ts";
 
-const ground = new Ground();
-const folder = ground.folder();
+const bed = new TestBed();
+const folder = bed.folder();
 const DAEMON = [process.execPath, CLI, "run", "--port", "{port}", "--peers", "{peers}", "--data-dir", "{folder}", "--search", "alone"];
 
 const tried = (["js", "py"] as const).flatMap((language) => {
 	const { start, mistakes } = FUNCTIONS[language];
 	const wrong = mistakes
-		.map(([name], index) => [language, name, mistaken(language, index)] as const)
+		.map(([name], index) => [language, name, withMistake(language, index)] as const)
 		.filter(([, name]) => name !== "never ends");
 	const renumbers =
 		language === "js"
-			? solved(language).replace("ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id")
-			: solved(language).replace("RECEIVED_MESSAGES.add((msg_originator, msg_id))", "RECEIVED_MESSAGES.add((msg_originator, 0))");
+			? solutionOf(language).replace("ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id")
+			: solutionOf(language).replace("RECEIVED_MESSAGES.add((msg_originator, msg_id))", "RECEIVED_MESSAGES.add((msg_originator, 0))");
 	const all = [
 		[language, "has holes", start],
-		[language, "is right", solved(language)],
+		[language, "is right", solutionOf(language)],
 		...wrong,
 		[language, "mixes up ids", renumbers],
 	] as const;
@@ -45,13 +45,13 @@ describe.skipIf(noBrowser !== null)("page and judge agree on a function that", (
 
 	beforeAll(async () => {
 		const file = join(folder, "gossip.html");
-		expect((await ground.run(["page", file]).ended).code).toBe(0);
+		expect((await bed.run(["page", file]).ended).code).toBe(0);
 		browser = await launch();
 		({ page } = await openPage(browser, `${pathToFileURL(file).href}#exercise`, { offline: true }));
 	});
 	afterAll(async () => {
 		await browser?.close();
-		await ground.close();
+		await bed.close();
 	});
 
 	async function ticked(language: Language, code: string): Promise<boolean[]> {
@@ -67,12 +67,12 @@ describe.skipIf(noBrowser !== null)("page and judge agree on a function that", (
 	test.each(tried)("%s: %s", async (language, name, code) => {
 		const file = join(folder, `${name.replaceAll(" ", "-")}.${language === "js" ? "mjs" : "py"}`);
 		writeFileSync(file, code);
-		const { checks } = await judged(ground, [...DAEMON, "--respond", file], ["--level", "5"]);
+		const { checks } = await judged(bed, [...DAEMON, "--respond", file], ["--level", "5"]);
 		const outcomes = checks.map(({ id, outcome }): [CheckId, SimulatedOutcome] => [
 			id,
 			{ id: 0, outcome: outcome === "failed" ? { is: outcome, reason: "", conversation: [] } : ({ is: outcome, reason: "" } as const) },
 		]);
-		const holds = verdictsOf(new Map(outcomes)).map(({ standing }) => standing === "holds");
+		const holds = verdictsOf(new Map(outcomes)).map(({ status: standing }) => standing === "holds");
 		expect(await ticked(language, code)).toEqual(holds);
 		expect(holds.every(Boolean)).toBe(name === "is right");
 	});

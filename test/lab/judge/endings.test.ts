@@ -2,14 +2,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { TRIALS } from "../../../src/lab/judge/checks.ts";
-import { Ground } from "../../end-to-end/ground.ts";
+import { TestBed } from "../../end-to-end/test-bed.ts";
 import { descendants, HAS_PROC, isAlive } from "../../end-to-end/process-tree.ts";
 import { until } from "../../end-to-end/until.ts";
 import { isLong } from "../../long.ts";
 import { failures, fileHere, judged, QUICK_PERIODS } from "./judged.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 /** Counts the processes that have this mark among their arguments, without the judge itself. */
 function marked(mark: string): number {
@@ -35,14 +35,14 @@ if (process.argv[1] !== "child") {
 describe("a node that hangs", { tags: "long" }, () => {
 	test.skipIf(!HAS_PROC)("is tested to the end, and then killed with its children", async () => {
 		const mark = `mark-${Math.random()}`;
-		const report = await judged(ground, [process.execPath, "-e", HANGS, "{port}", mark], ["--level", "1"]);
+		const report = await judged(bed, [process.execPath, "-e", HANGS, "{port}", mark], ["--level", "1"]);
 		expect(failures(report)).toHaveProperty("pong");
 		await until("they are gone", () => marked(mark) === 0);
 	});
 
 	test.skipIf(!HAS_PROC)("is killed when the judge is interrupted", async () => {
 		const mark = `mark-${Math.random()}`;
-		const judge = ground.run(["judge", "--", process.execPath, "-e", HANGS, "{port}", mark], { env: QUICK_PERIODS });
+		const judge = bed.run(["judge", "--", process.execPath, "-e", HANGS, "{port}", mark], { env: QUICK_PERIODS });
 		await until("nodes run", () => marked(mark) > 10);
 		expect(await judge.end("SIGINT")).toMatchObject({ code: 130 });
 		await until("they are gone", () => marked(mark) === 0);
@@ -52,7 +52,7 @@ describe("a node that hangs", { tags: "long" }, () => {
 describe("judge --network", () => {
 	test.skipIf(!HAS_PROC)("ends with all of its nodes on Ctrl-C", async () => {
 		const node = [process.execPath, fileHere("../programs/flood-node.js"), "{port}", "{peers}"];
-		const judge = ground.run(["judge", "--network", "--", ...node]);
+		const judge = bed.run(["judge", "--network", "--", ...node]);
 		const nodes = await until("all nodes run", () => {
 			const started = descendants(judge.pid);
 			return started.length >= 25 && started;
@@ -63,7 +63,7 @@ describe("judge --network", () => {
 	});
 
 	test("gives one clear line for a program that does not listen", async () => {
-		const judge = ground.run(["judge", "--network", "--", process.execPath, "-e", "throw new Error('no table')"]);
+		const judge = bed.run(["judge", "--network", "--", process.execPath, "-e", "throw new Error('no table')"]);
 		expect((await judge.ended).code).toBe(1);
 		expect(judge.stderr).toMatch(/^gimps-node: a node did not begin to listen on its \{port\}\. .*no table/m);
 	});
@@ -71,8 +71,8 @@ describe("judge --network", () => {
 
 test.concurrent("if a node cannot be started, or ends at once, no check is reached", async () => {
 	const [missing, ending] = await Promise.all([
-		judged(ground, ["/nowhere/node"], ["--level", "1"]),
-		judged(ground, [process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"], ["--level", "1"]),
+		judged(bed, ["/nowhere/node"], ["--level", "1"]),
+		judged(bed, [process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"], ["--level", "1"]),
 	]);
 	expect(failures(missing, "not reached")["pong"]).toMatch(/could not be started.*ENOENT/);
 	expect(failures(ending, "not reached")["pong"]).toBe("the node ended with exit code 3");
@@ -96,7 +96,7 @@ test.concurrent.each([
 	["\uFEFF", "\n", /^no PONG within 3 s: a byte-order mark/],
 	["POST / HTTP/1.1\r\n\r\n", "", /^no PONG within 3 s: it speaks HTTP/],
 ])("the reason names a common mistake: a message between %j and %j", async (before, after, says) => {
-	const report = await judged(ground, [process.execPath, "-e", ANSWERS, "{port}", before, after, "0"], ["--level", "1"]);
+	const report = await judged(bed, [process.execPath, "-e", ANSWERS, "{port}", before, after, "0"], ["--level", "1"]);
 	expect(failures(report)["pong"]).toMatch(says);
 });
 
@@ -104,8 +104,8 @@ test.concurrent("a node may take long to start, within the limit", async () => {
 	// After 20 s the judge reports that it is waiting.
 	const node = [process.execPath, "-e", ANSWERS, "{port}", "", "\n", isLong ? "22000" : "6000"];
 	const [late, tooLate] = await Promise.all([
-		judged(ground, node, ["--level", "1"]),
-		judged(ground, node, ["--level", "1", "--start-within", "2"]),
+		judged(bed, node, ["--level", "1"]),
+		judged(bed, node, ["--level", "1", "--start-within", "2"]),
 	]);
 	expect(late).toMatchObject({ passed: true, code: 0 });
 	expect(failures(tooLate, "not reached")["pong"]).toMatch(/^nothing listens on port \d+ after 2 s; \{port\}/);
@@ -127,7 +127,7 @@ require("node:net").createServer((link) => {
 
 test.concurrent("--check runs a single check, and that check detects a node that freezes on an unknown message type", async () => {
 	const node = [process.execPath, "-e", FREEZES, "{port}"];
-	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => judged(ground, node, ["--check", id])));
+	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => judged(bed, node, ["--check", id])));
 	expect(pong).toMatchObject({ passed: true, code: 0, checks: [{ id: "pong", outcome: "passed" }] });
 	expect(unknown).toMatchObject({ passed: false, code: 1, checks: [{ id: "unknown-type", outcome: "failed", reason: "1 PING, 0 PONGs" }] });
 	expect(unknown!.checks[0]!.conversation?.some(({ text }) => text.includes('{"msg_type":"",'))).toBe(true);
@@ -142,7 +142,7 @@ require("node:net").createServer((link) => {
 }).listen(port, "127.0.0.1");`;
 
 test.concurrent("if a msg_id decreases, the report shows the two messages between which it does", { tags: "long" }, async () => {
-	const { checks } = await judged(ground, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
+	const { checks } = await judged(bed, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
 	const { reason, conversation = [] } = checks.find(({ id }) => id === "counter")!;
 	expect(reason).toBe("msg_id 1 comes after 6");
 	expect(conversation.map(({ text }) => JSON.parse(text).msg_id)).toEqual([6, 1]);
@@ -151,7 +151,7 @@ test.concurrent("if a msg_id decreases, the report shows the two messages betwee
 test.concurrent("the text report shows each level, the messages that prove a failure, and what the node printed", async () => {
 	const silent =
 		"console.error('Traceback: of a thread'); require('node:net').createServer((s) => s.on('error', () => {})).listen(Number(process.argv[1]), '127.0.0.1')";
-	const judge = ground.run(["judge", "--level", "1", "--", process.execPath, "-e", silent, "{port}"]);
+	const judge = bed.run(["judge", "--level", "1", "--", process.execPath, "-e", silent, "{port}"]);
 	expect(await judge.ended).toMatchObject({ code: 1 });
 	expect(judge.stdout).toMatch(/^Level 1: answers PING\n {2}FAIL A PING is answered with a PONG on the same link\.\n/);
 	expect(judge.stdout).toMatch(
@@ -174,7 +174,7 @@ test.each([
 	[["judge", "--", "node", "node.js", "-encodedCommand", "cABvAHIAdAA="], /PowerShell has replaced the braces: write them in quotes/],
 	[["status", "--", "node"], /unknown argument node after --/],
 ])("wrong usage gives one line: %j", async (args, says) => {
-	const judge = ground.run(args);
+	const judge = bed.run(args);
 	expect(await judge.ended).toMatchObject({ code: 2 });
 	expect(judge.stderr).toMatch(says);
 	expect(judge.stdout).toBe("");

@@ -1,7 +1,7 @@
 // Runs the judge as a process, with shorter periods than the default ones, and returns its report.
 import { fileURLToPath } from "node:url";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
-import type { Ground } from "../../end-to-end/ground.ts";
+import type { TestBed } from "../../end-to-end/test-bed.ts";
 
 /** The node's periods in seconds. The judge and the nodes that it starts read them from the environment. */
 export const QUICK_PERIODS = { GIMPS_NODE_PING_EVERY: "1", GIMPS_NODE_EVICT_EVERY: "0.5", GIMPS_NODE_STALE_AFTER: "3" } as const;
@@ -27,8 +27,8 @@ export function fileHere(name: string): string {
 	return fileURLToPath(new URL(name, import.meta.url));
 }
 
-export async function judged(ground: Ground, command: readonly string[], options: readonly string[] = []): Promise<Report> {
-	const judge = ground.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
+export async function judged(bed: TestBed, command: readonly string[], options: readonly string[] = []): Promise<Report> {
+	const judge = bed.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
 	const { code } = await judge.ended;
 	if (judge.stdout === "") throw new Error(`the judge printed nothing: ${judge.stderr}`);
 	return { ...(JSON.parse(judge.stdout) as Omit<Report, "code" | "stderr">), code, stderr: judge.stderr };

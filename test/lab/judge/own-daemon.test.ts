@@ -2,12 +2,12 @@
 import { afterAll, expect, test } from "vitest";
 import { CHECKS } from "../../../src/lab/judge/checks.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
-import { Ground } from "../../end-to-end/ground.ts";
+import { TestBed } from "../../end-to-end/test-bed.ts";
 import { isLong } from "../../long.ts";
 import { failures, fileHere, judged } from "./judged.ts";
 
-const ground = new Ground();
-afterAll(() => ground.close());
+const bed = new TestBed();
+afterAll(() => bed.close());
 
 const DAEMON = [process.execPath, CLI, "run", "--port", "{port}", "--peers", "{peers}", "--data-dir", "{folder}"];
 const ALONE = [...DAEMON, "--search", "alone"];
@@ -16,7 +16,7 @@ test.concurrent.each([
 	["the search of the base protocol", ALONE, 7],
 	["the shared search", [...DAEMON, "--workers", "0"], isLong ? 5 : 3],
 ])("gimps-node passes with %s", async (_, command, level) => {
-	const report = await judged(ground, command, ["--level", String(level)]);
+	const report = await judged(bed, command, ["--level", String(level)]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report.crashes).toEqual([]);
 	const asked = Object.entries(CHECKS).filter(([, check]) => check.level <= level);
@@ -25,7 +25,7 @@ test.concurrent.each([
 });
 
 test("it passes level 4 with a user's respond function", { tags: "long" }, async () => {
-	const report = await judged(ground, [...ALONE, "--respond", fileHere("solutions/respond.ts")], ["--level", "4"]);
+	const report = await judged(bed, [...ALONE, "--respond", fileHere("solutions/respond.ts")], ["--level", "4"]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report).toMatchObject({ passed: true, code: 0 });
 });

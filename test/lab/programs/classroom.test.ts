@@ -10,7 +10,7 @@ import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Classroom } from "../../../src/lab/programs/classroom.ts";
 import { sendMessage } from "../../../src/lab/programs/lines.ts";
-import type { FromStudent } from "../../../src/lab/programs/messages.ts";
+import type { StudentMessage } from "../../../src/lab/programs/messages.ts";
 import type { Program } from "../../../src/lab/programs/programs.ts";
 import { Relay } from "../../../src/lab/programs/relay.ts";
 import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
@@ -32,12 +32,12 @@ async function openClass(before = 10, whileStarting?: (opened: Classroom) => Pro
 		nodes: () => Array.from({ length: last - before }, (_, index) => before + 1 + index),
 		addNode: () => ++last,
 		startNode: (id) => void opened.start(id, [], {}),
-		changed: () => {},
+		onChange: () => {},
 	});
 	last = Math.max(last, ...(await opened.restore()));
 	await opened.open(port);
 	await whileStarting?.(opened);
-	opened.begin(() => []);
+	opened.admitStudents(() => []);
 	return opened;
 }
 
@@ -45,7 +45,7 @@ async function enter(
 	name: string,
 	key: string,
 	earlier?: number,
-): Promise<{ readonly id: number; readonly sendToClass: (message: FromStudent) => void; readonly leave: () => Promise<unknown> }> {
+): Promise<{ readonly id: number; readonly sendToClass: (message: StudentMessage) => void; readonly leave: () => Promise<unknown> }> {
 	const socket = connect(port, "127.0.0.1");
 	sockets.push(socket);
 	sendMessage(socket, { type: "joins", name, key, ...(earlier && { id: earlier }) });
@@ -95,7 +95,7 @@ test("two programs of one student who wait for the teacher's program get differe
 	const programs = [duplexPair(), duplexPair()];
 	classroom = await openClass(10, async (opened) => {
 		for (const [own, other] of programs) {
-			opened.enter(other);
+			opened.accept(other);
 			sendMessage(own, { type: "joins", name: "ben", key: "machine 1" });
 		}
 		// Until the class has read both messages.
@@ -173,7 +173,7 @@ test("the table of results has a student's primes without test broadcasts, and a
 	sendToClass({ type: "passes", level: 2, next: "" });
 	await until("she was judged", () => classroom.students[0]?.level === 2);
 	const find = { finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] };
-	classroom.begin(() => [
+	classroom.admitStudents(() => [
 		{ ...find, exponent: 2 },
 		{ ...find, exponent: 31 },
 	]);

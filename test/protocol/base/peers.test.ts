@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { PEERS_MAX, MAX_INDIRECT_PEERS } from "../../../src/protocol/base/limits.ts";
+import { MAX_PEERS, MAX_INDIRECT_PEERS } from "../../../src/protocol/base/limits.ts";
 import { Peers } from "../../../src/protocol/base/peers.ts";
 
 describe("the peer list", () => {
@@ -46,9 +46,9 @@ describe("the peer list", () => {
 
 	it("has room for peers that connect themselves, even after a flood of announced ones", () => {
 		const peers = new Peers();
-		for (let id = 0; id < PEERS_MAX + 5; id++) expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
-		for (let id = PEERS_MAX; id < 2 * PEERS_MAX; id++) peers.markSeen(0, id, true);
-		expect(peers.size).toBe(PEERS_MAX);
+		for (let id = 0; id < MAX_PEERS + 5; id++) expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
+		for (let id = MAX_PEERS; id < 2 * MAX_PEERS; id++) peers.markSeen(0, id, true);
+		expect(peers.size).toBe(MAX_PEERS);
 		expect(peers.markSeen(1, 0, false)?.lastSeenAt).toBe(1);
 		peers.clear();
 		expect([...peers]).toEqual([]);

@@ -36,7 +36,7 @@ class Party {
 
 	/** The link on which this node sends messages to the other. */
 	linkTo(id: number): number | null | undefined {
-		return this.#node.links.to(id)?.opened.link;
+		return this.#node.links.linkTo(id)?.opened.link;
 	}
 
 	open(link: number, direction: "dialled" | "accepted"): void {

@@ -34,7 +34,7 @@ describe("a link", () => {
 		while (link.takeToken(0, "PRIME", PRIME_RATE)) taken++;
 		expect(taken).toBe(PRIME_RATE.burst);
 		for (let now = 0; now < 10_000; now += 2) if (link.takeToken(now, "PRIME", PRIME_RATE)) taken++;
-		expect(taken - PRIME_RATE.burst).toBeLessThanOrEqual(10 * PRIME_RATE.eachSecond);
-		expect(taken - PRIME_RATE.burst).toBeGreaterThanOrEqual(10 * PRIME_RATE.eachSecond - 1);
+		expect(taken - PRIME_RATE.burst).toBeLessThanOrEqual(10 * PRIME_RATE.perSecond);
+		expect(taken - PRIME_RATE.burst).toBeGreaterThanOrEqual(10 * PRIME_RATE.perSecond - 1);
 	});
 });

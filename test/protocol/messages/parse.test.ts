@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MAX_ADDRESS_LENGTH, VALID_TTL_MAX, MAX_LOGGED_TYPE_LENGTH } from "../../../src/protocol/base/limits.ts";
+import { MAX_ADDRESS_LENGTH, MAX_VALID_TTL, MAX_LOGGED_TYPE_LENGTH } from "../../../src/protocol/base/limits.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 
@@ -10,7 +10,7 @@ const PING = { msg_type: "PING", msg_id: 7, msg_forwarder: 5001, msg_originator:
 const count = fc.maxSafeNat();
 const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 	fc
-		.record({ msg_type: fc.constantFrom("PING" as const, "PONG" as const), id: count, node: count, ttl: fc.nat(VALID_TTL_MAX) })
+		.record({ msg_type: fc.constantFrom("PING" as const, "PONG" as const), id: count, node: count, ttl: fc.nat(MAX_VALID_TTL) })
 		.map((made) => ({
 			msg_type: made.msg_type,
 			msg_id: made.id,
@@ -25,7 +25,7 @@ const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 			msg_id: count,
 			msg_forwarder: count,
 			msg_originator: count,
-			ttl: fc.nat(VALID_TTL_MAX),
+			ttl: fc.nat(MAX_VALID_TTL),
 			data: fc.integer({ min: 2, max: Number.MAX_SAFE_INTEGER }),
 			msg_originator_addr: fc.string({ maxLength: MAX_ADDRESS_LENGTH }),
 		},
@@ -108,7 +108,7 @@ describe("a line", () => {
 		["msg_id", 1.5],
 		["msg_id", undefined],
 		["msg_originator", null],
-		["ttl", VALID_TTL_MAX + 1],
+		["ttl", MAX_VALID_TTL + 1],
 		["ttl", -1],
 		["data", null],
 		["data", 1],

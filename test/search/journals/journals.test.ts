@@ -86,5 +86,5 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	node.pass(1_000);
 	const sums = messagesIn(node.outputs, "HAVE").flatMap(({ data }) => data.sum ?? []);
 	expect(sums.at(-1)).toBe(node.journals.table.checksum);
-	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.eachSecond * batches * 10) / 1_000 + 5);
+	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.perSecond * batches * 10) / 1_000 + 5);
 });

@@ -22,9 +22,9 @@ function kept(node: JournalsUnderTest): { readonly written: number[]; readonly r
 it("without a peer the node gives up its key, and stores its results until they can be written under a new one", () => {
 	const node = inDoubt();
 	node.pass(30_000);
-	expect(node.journals.isKeySpent).toBe(false);
+	expect(node.journals.isKeyUnusable).toBe(false);
 	node.pass(MINUTE_MS);
-	expect([node.journals.isKeySpent, kept(node)]).toEqual([true, { written: [], recovered: [] }]);
+	expect([node.journals.isKeyUnusable, kept(node)]).toEqual([true, { written: [], recovered: [] }]);
 	const notes = node.all("store").map((output) => output.change);
 	expect(notes).toEqual([{ unwritten: [RECORD] }, { givenUpKey: "own" }]);
 
@@ -49,7 +49,7 @@ it("if a peer connects late, the node keeps its key after all", () => {
 	node.pass(MINUTE_MS);
 	node.announce(node.connect(1), ["own"], 2);
 	node.pass(MINUTE_MS);
-	expect([node.journals.isKeySpent, kept(node)]).toEqual([false, { written: [3], recovered: [1, 2] }]);
+	expect([node.journals.isKeyUnusable, kept(node)]).toEqual([false, { written: [3], recovered: [1, 2] }]);
 });
 
 it("if no peer knows the journal, the node begins it after a while, and does not log that it was recovered", () => {

@@ -32,7 +32,7 @@ class ServerUnderTest {
 			sign: () => "",
 			hash: () => "",
 			isConfirmed: () => false,
-			ask: answering({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.in(READ_MS, () => answer(this.clock.now))),
+			ask: answering({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.after(READ_MS, () => answer(this.clock.now))),
 			emit: (output) => this.#perform(output),
 		});
 		const journals = GREEDY.map(([key]) => ({
@@ -66,7 +66,7 @@ class ServerUnderTest {
 	#perform(output: JournalsOutput): void {
 		for (const { to, data } of messagesIn([output], "RESULT")) this.given.set(to[0]!.link, this.of(to[0]!.link) + data.length);
 		if (output.type === "await-drain" && this.#taking.has(output.link))
-			this.clock.in(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
+			this.clock.after(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
 	}
 }
 

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isPrime, LARGEST_EXPONENT, refutes } from "../../../src/search/exponents.ts";
+import { isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../../src/search/exponents.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { PackedRecords } from "../../../src/search/knowledge/table.ts";
-import { packed, type ResultRecord } from "../../../src/search/record.ts";
+import { packRecord, type ResultRecord } from "../../../src/search/record.ts";
 import { isLong } from "../../long.ts";
 import { primesBetween } from "../primes.ts";
 import { Oracle, within } from "./oracle.ts";
@@ -85,7 +85,7 @@ class Pair {
 		this.known.setTrusted(KEYS, true);
 		this.oracle.trusted.add(KEYS);
 		for (const exponent of within({ start: Math.max(3, start), end: start + settled }))
-			if (!refutes(exponent)) this.add(KEYS, { kind: "factor", exponent, factor: "7" });
+			if (!failsQuickCheck(exponent)) this.add(KEYS, { kind: "factor", exponent, factor: "7" });
 	}
 
 	add(by: number, record: ResultRecord): void {
@@ -183,7 +183,7 @@ describe("Knowledge", () => {
 		const known = new Knowledge({ from: 3 });
 		known.setTrusted(1, true);
 		for (const exponent of primesBetween(3, 50_000)) known.add(1, { kind: "LL", exponent, res64: RESIDUES[4], shift: 0 });
-		expect(known.frontier).toBe(within({ start: 50_000, end: 51_000 }).find((exponent) => !refutes(exponent)));
+		expect(known.frontier).toBe(within({ start: 50_000, end: 51_000 }).find((exponent) => !failsQuickCheck(exponent)));
 	});
 
 	it("reopens the exponents of a key that loses its trust, and closes them again if it is trusted again", () => {
@@ -200,7 +200,7 @@ describe("Knowledge", () => {
 	it("reports a bounded range as resolved only when all of it was checked", () => {
 		const known = new Knowledge({ from: 100_000, to: 200_000 });
 		expect(known.frontier).not.toBeNull();
-		for (const exponent of primesBetween(100_000, 200_001)) if (!refutes(exponent)) known.setSmallResult(exponent, false);
+		for (const exponent of primesBetween(100_000, 200_001)) if (!failsQuickCheck(exponent)) known.setSmallResult(exponent, false);
 		expect(known.frontier).toBeNull();
 		expect(known.openBlocks(10, () => false)).toEqual([]);
 	});
@@ -208,12 +208,12 @@ describe("Knowledge", () => {
 	it("has no open exponents above the largest one that can be tested", () => {
 		const known = new Knowledge({ from: LARGEST_EXPONENT - 100 });
 		const open = known.openBlocks(100, () => false).flatMap((block) => block.open);
-		expect(open).toEqual(within({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter((exponent) => !refutes(exponent)));
+		expect(open).toEqual(within({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter((exponent) => !failsQuickCheck(exponent)));
 	});
 
 	it("estimates the number of open exponents within 3 %", () => {
 		for (const start of [500_000, 5_000_000, 100_000_000]) {
-			const exact = primesBetween(start, start + 400_000).filter((exponent) => !refutes(exponent)).length;
+			const exact = primesBetween(start, start + 400_000).filter((exponent) => !failsQuickCheck(exponent)).length;
 			const { open, ...others } = new Knowledge({}).states.strip([start, start + 400_000])[0]!;
 			expect(Math.abs(open - exact) / exact).toBeLessThan(0.03);
 			expect(new Set(Object.values(others))).toEqual(new Set([0]));
@@ -250,7 +250,7 @@ describe("Knowledge", () => {
 function chunkOf(start: number, set: readonly (Step & { type: "add" })[]): PackedRecords {
 	const rows = set.flatMap((step) => {
 		const record = recordAt(start, step);
-		const { kind: kindNumber, high, low, shift } = packed(record);
+		const { kind: kindNumber, high, low, shift } = packRecord(record);
 		return [KEYS - 1 - step.key, record.exponent, kindNumber, high, low, shift];
 	});
 	return { rows: Uint32Array.from(rows), finders: [] };

@@ -1,10 +1,10 @@
 // A simple and slow model of Knowledge, with which the tests compare it. It keeps all records in a list, and computes every answer from that by the
 // rules.
-import { isPrime, refutes } from "../../../src/search/exponents.ts";
+import { isPrime, failsQuickCheck } from "../../../src/search/exponents.ts";
 import { type Block, blockOf } from "../../../src/search/blocks.ts";
 import type { Column } from "../../../src/search/knowledge/exponent-states.ts";
 import type { OpenBlock } from "../../../src/search/knowledge/knowledge.ts";
-import { type ResultRecord, saysPrime } from "../../../src/search/record.ts";
+import { type ResultRecord, claimsPrime } from "../../../src/search/record.ts";
 
 interface Entry {
 	readonly key: number;
@@ -32,7 +32,7 @@ export class Oracle {
 		const isPrimeHere = this.ownResults.get(exponent);
 		if (isPrimeHere !== undefined) return isPrimeHere ? "prime" : "tested";
 		const state = this.#byRecords(exponent);
-		return !SETTLED.includes(state) && refutes(exponent) ? "refuted" : state;
+		return !SETTLED.includes(state) && failsQuickCheck(exponent) ? "refuted" : state;
 	}
 
 	#byRecords(exponent: number): string {
@@ -42,11 +42,11 @@ export class Oracle {
 		const kinds = (["LL", "PRP"] as const).map((kind) => this.#votes(trusted, kind)).filter((votes) => votes.size > 0);
 		if (kinds.length === 0) return "open";
 		const winners = kinds.flatMap((votes) => winnerOf(votes));
-		const verdicts = new Set(winners.map(({ record }) => saysPrime(record)));
+		const verdicts = new Set(winners.map(({ record }) => claimsPrime(record)));
 		if (verdicts.size === 2) return "disputed";
 		if (verdicts.size === 1) return verdicts.has(true) ? "prime" : "double-checked";
 		if (kinds.some((votes) => votes.size > 1)) return "disputed";
-		const single = new Set(trusted.map(({ record }) => saysPrime(record)));
+		const single = new Set(trusted.map(({ record }) => claimsPrime(record)));
 		if (single.size === 2) return "disputed";
 		return single.has(true) ? "prime" : "tested";
 	}

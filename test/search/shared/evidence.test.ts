@@ -1,7 +1,7 @@
 // Tests which keys become trusted through the records of all keys.
 import { expect, test } from "vitest";
 import { CONFIRMATIONS_FOR_TRUST } from "../../../src/search/limits.ts";
-import { refutes } from "../../../src/search/exponents.ts";
+import { failsQuickCheck } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Journal } from "../../../src/search/shared/events.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
@@ -56,7 +56,7 @@ class EvidenceUnderTest {
 	}
 }
 
-const EXPONENTS = primesBetween(5_000, 6_000).filter((exponent) => !refutes(exponent));
+const EXPONENTS = primesBetween(5_000, 6_000).filter((exponent) => !failsQuickCheck(exponent));
 const tested = EXPONENTS.slice(0, CONFIRMATIONS_FOR_TRUST);
 const [contested, last, ...others] = EXPONENTS.slice(CONFIRMATIONS_FOR_TRUST) as [number, number, ...number[]];
 
@@ -110,7 +110,7 @@ test("the claim of a rejected key postpones nothing, and neither does the next c
 
 test("one untrusted key can claim a limited number of exponents, and others can still claim theirs", () => {
 	const node = new EvidenceUnderTest();
-	const candidates = primesBetween(5_000, 30_000).filter((exponent) => !refutes(exponent));
+	const candidates = primesBetween(5_000, 30_000).filter((exponent) => !failsQuickCheck(exponent));
 	const claimed = (): number[] => candidates.filter((exponent) => node.evidence.postponed.has(0, exponent));
 	node.publish("A", candidates);
 	const count = claimed().length;

@@ -57,7 +57,7 @@ beforeEach(() => {
 
 it("a key that leased the exponent before its prime was announced may be the finder, and one that leases it later is not", () => {
 	lease("finder", BLOCK);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	lease("thief", BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 	expect(scoreOf("thief", BLOCK)).toBe(0);
@@ -66,7 +66,7 @@ it("a key that leased the exponent before its prime was announced may be the fin
 it("a node that was suspended names nobody, since it may have missed the lease of the finder", () => {
 	now += 30_000;
 	lease("thief", BLOCK);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
@@ -75,14 +75,14 @@ it("a node that had no partner names nobody", () => {
 	pass(61);
 	meet();
 	lease("thief", BLOCK);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
 it("a finder that becomes trusted later is preferred to an untrusted key that leased every exponent", () => {
 	lease("thief", BLOCK);
 	lease("finder", BLOCK);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
@@ -91,7 +91,7 @@ it("a trusted key cannot take the credit from a new one by leasing the same expo
 	for (const key of ["finder", "thief"]) lease(key, BLOCK);
 	const [finder, thief] = ["finder", "thief"].map((key) => search.journals.table.find(key)!.number);
 	search.evidence.restoreTrust([thief!], []);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	search.evidence.restoreTrust([finder!], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
@@ -100,7 +100,7 @@ it("a trusted finder is named even if many untrusted keys had leased the exponen
 	for (let index = 0; index < 20; index++) lease(`untrusted ${index}`, BLOCK);
 	lease("finder", BLOCK);
 	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("untrusted 0", BLOCK));
 });
 
@@ -111,7 +111,7 @@ it("an untrusted finder is named beside the trusted keys that had leased the exp
 		trusted.map((key) => search.journals.table.find(key)!.number),
 		[],
 	);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 });
 
@@ -124,7 +124,7 @@ it("a node that leased the same exponent names the finder, not itself", () => {
 	)!;
 	lease(finder, own!);
 	expect(search.scheduler.own.has(own!)).toBe(true);
-	search.finders.claimed(now, own!);
+	search.finders.onPrimeClaimed(now, own!);
 	expect(scoreOf(finder, own!)).toBeGreaterThan(0);
 	expect(scoreOf("own", own!)).toBe(0);
 });
@@ -147,7 +147,7 @@ it("a new node relies on the leases that it received until other journals say wh
 	meet();
 	lease("finder", BLOCK);
 	pass(5);
-	search.finders.claimed(now, BLOCK);
+	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 	lease("witness", 2 * BLOCK);
 	const { number } = search.journals.table.find("witness")!;

@@ -37,7 +37,7 @@ function fetched(
 		const [to] = output.to as [Partner];
 		const afterMs = partners[to.link]!(piece.hash);
 		const bytes = "x".repeat(afterMs === undefined ? 0 : base64Length(PROOF_PIECE_BYTES));
-		if (afterMs !== null) clock.in(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
+		if (afterMs !== null) clock.after(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
 	};
 	const onFailure = (now: number, exponent: number): void => void ends.set(exponent, ["failed", now]);
 	const fetcher = new ProofFetcher({ emit, journals, random: () => 0 }, onFailure);

@@ -11,7 +11,7 @@
 //
 // In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group. g_NAME is the field NAME of FIELDS in ../kernel.ts;
 // g_points is T. turn.ts emits turnShort() and all functions named ...Columns, and explains their parameters.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, longestWithTabledWeights } from "../kernel.ts";
+import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
 import { ODD_RADICES } from "../points.ts";
 import { type Direction, transformAt, TWIDDLES_BYTES } from "./dft.ts";
 import { BYTES_PER_DOUBLE, type Emitter, range } from "./emitter.ts";
@@ -82,7 +82,7 @@ export function readGroup(g: i32): void {
 /** Emits columnPass() and its two phases. If checkAll is 1, they use the variant of the carry that measures the round-off error of all words. */
 function emitSegments(e: Emitter): void {
 	const columnBytes = columnWeightDoubles(e) * BYTES_PER_DOUBLE;
-	const longestShort = e.native ? longestWithTabledWeights(e) : 0;
+	const longestShort = e.native ? maxLengthWithWeightTable(e) : 0;
 	// In machine code, short transforms with only T rows and one group have a faster function.
 	const shortPass = `
 	if (checkAll == 0 && g_rows == g_points && g_groups == 1 && g_words <= ${longestShort}) {

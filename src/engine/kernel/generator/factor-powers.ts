@@ -9,7 +9,7 @@
 // With two words, a second multiple n q clears the next word, and the division is by W^2. Either way x remains a power of 2 modulo q, so no conversion
 // to Montgomery form is needed. The host chooses the first x and the doublings so that x ends as 2^-p (../../factoring/montgomery-powers.ts).
 import type { Description, Mask, Vector } from "../description.ts";
-import { FACTOR_NUMBERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
+import { FACTOR_PARAMETERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
 /** Processing this many independent vectors together was the fastest. Callers must provide a multiple of 64 candidates (8 vectors of 8 lanes). */
@@ -33,7 +33,7 @@ export function describeFactorPowers(variant: Variant): Description {
 	for (const hasTwoWords of [false, true]) {
 		const name = hasTwoWords ? "testTwoWords" : "testOneWord";
 		e.block(`export function ${name}(numbers: usize, list: usize, count: i32): i32`, () => {
-			e.line(`const steps: i32 = load<i32>(numbers, ${FACTOR_NUMBERS.steps});`);
+			e.line(`const steps: i32 = load<i32>(numbers, ${FACTOR_PARAMETERS.steps});`);
 			e.block(`for (let i: i32 = 0; i < count; i += ${e.lanes * VECTORS})`, () => {
 				e.line(`const candidates: usize = list + i * ${BYTES_PER_DOUBLE};`);
 				if (e.avx512) e.withHoistedConstants(() => emitTests(e, hasTwoWords));
@@ -49,7 +49,7 @@ function emitTests(e: Emitter, hasTwoWords: boolean): void {
 	const createSteps = e.avx512 ? integerSteps(e, hasTwoWords) : doubleSteps(e, hasTwoWords);
 	// Each call emits the setup for the vector of candidates at this offset in the list.
 	const powers = range(VECTORS).map((i) => createSteps(i * e.lanes));
-	e.line(`let stepAddress: usize = numbers + ${FACTOR_NUMBERS.bits};`);
+	e.line(`let stepAddress: usize = numbers + ${FACTOR_PARAMETERS.bits};`);
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
 		const step = e.avx512 ? e.mask("stepAddress", 0) : e.broadcast("stepAddress");
 		const squares = powers.map((each) => (): void => each.square(step));
@@ -59,12 +59,12 @@ function emitTests(e: Emitter, hasTwoWords: boolean): void {
 	});
 	// One vector collects the results of all candidates. If a lane is close to 0, the host checks them one by one.
 	const closestToZero = (a: Vector, b: Vector) => e.operation(e.avx512 ? "minIntegers" : "max", a, b);
-	const result = FACTOR_NUMBERS.result / BYTES_PER_DOUBLE;
+	const result = FACTOR_PARAMETERS.result / BYTES_PER_DOUBLE;
 	e.store("numbers", powers.map(({ finish }) => finish()).reduce(closestToZero, e.load("numbers", result)), result);
 }
 
 function broadcastNumber(e: Emitter, name: "low" | "high" | "distance" | "start"): Vector {
-	return e.broadcast("numbers", FACTOR_NUMBERS[name] / BYTES_PER_DOUBLE);
+	return e.broadcast("numbers", FACTOR_PARAMETERS[name] / BYTES_PER_DOUBLE);
 }
 
 /** The test with integers: q < 2^51 with one word, q < 2^98 with two. */

@@ -8,7 +8,7 @@
 //     do the forward DFT, and store the vectors
 //
 // Each lane of a row holds successive words, so a carry goes to the same lane of the next column. Each T and each mode gets a function of its own.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, longestWithTabledWeights, NARROW_GROUP_COLUMNS } from "../kernel.ts";
+import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, maxLengthWithWeightTable, NARROW_GROUP_COLUMNS } from "../kernel.ts";
 import { type CarryConstants, carrySteps, loadCarryConstants, type Weights } from "./carry.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
@@ -58,7 +58,7 @@ const ARGUMENTS = PARAMETERS.replaceAll(/: \w+/g, "");
 
 /** Emits all variants, and functions that choose the variant for the transform at run time: turnColumns(), closeColumns() and so on, and turnShort(). */
 export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
-	const longestTabled = longestWithTabledWeights(e);
+	const longestTabled = maxLengthWithWeightTable(e);
 	const switchByPoints = (call: (points: number) => string): string =>
 		`switch (g_points) { ${pointCounts.map((points) => `case ${points}: ${call(points)}; break;`).join("\n")} }`;
 	for (const mode of Object.keys(MODES) as Turn["mode"][]) {

@@ -3,7 +3,7 @@
 // Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
 // in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
 import { attempt } from "../../../common/attempt.ts";
-import { CATCH_UP_EVERY_MS, PRIME_TTL } from "../../../protocol/base/limits.ts";
+import { CATCH_UP_INTERVAL_MS, PRIME_TTL } from "../../../protocol/base/limits.ts";
 import type { PrimeMessage } from "../../../protocol/messages/kinds.ts";
 import type { CheckId } from "../checks.ts";
 import { type Entry, primeOf } from "../conversation.ts";
@@ -193,8 +193,8 @@ export async function catchingUp(trial: Trial): Promise<void> {
 	const sent = sender.link.send("PRIME", { data: exponent, ttl: 0 });
 	// If the node finds a larger prime itself, it may send that one to either peer.
 	const isResent = (): boolean => [other, sender].some((peer) => findPrime(peer, ({ data, ttl }) => data >= exponent && ttl === 0));
-	const reason = `peer ${other.id} received no prime within ${CATCH_UP_EVERY_MS / 1_000} s`;
-	await trial.checkEventually("catch-up", isResent, CATCH_UP_EVERY_MS + JITTER_MS + SLACK_MS, reason, sent);
+	const reason = `peer ${other.id} received no prime within ${CATCH_UP_INTERVAL_MS / 1_000} s`;
+	await trial.checkEventually("catch-up", isResent, CATCH_UP_INTERVAL_MS + JITTER_MS + SLACK_MS, reason, sent);
 }
 
 /** The first Mersenne exponents. The judge has its own list, independent of search/exponents.ts, because it also tests gimps-node. */

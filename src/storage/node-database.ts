@@ -11,7 +11,7 @@ import type { Want } from "../search/payloads.ts";
 import type { BatchesRead } from "../search/shared/events.ts";
 import { type FolderLock, lockFolder } from "./data-folder.ts";
 import type { Reply, Request } from "./database-thread.ts";
-import { type Change, LedgerError, type StoredState } from "./ledger.ts";
+import { type Change, StorageError, type StoredState } from "./types.ts";
 import { type BatchTexts, type RecordsChunk, toBatch, toRow } from "./store.ts";
 
 const THREAD = new URL(`./database-thread${extname(import.meta.url)}`, import.meta.url);
@@ -24,18 +24,18 @@ interface OpenOptions {
 	readonly hasThread?: boolean;
 }
 
-/** Locks the data folder and opens the database in it. Rejects with LedgerError if the folder cannot be used or is in use. */
-export async function openLedger({ folder, onReport, hasThread = true }: OpenOptions): Promise<Ledger> {
+/** Locks the data folder and opens the database in it. Rejects with StorageError if the folder cannot be used or is in use. */
+export async function openNodeDatabase({ folder, onReport, hasThread = true }: OpenOptions): Promise<NodeDatabase> {
 	if (hasThread && !hasRoomForThread())
-		throw new LedgerError("unusable", "a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v");
+		throw new StorageError("unusable", "a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v");
 	const lock = lockFolder(folder);
 	const thread = hasThread ? new Worker(THREAD, { workerData: folder }) : await serveInThisThread(folder);
 	try {
 		const [reply] = (await once(thread as Worker, "message")) as [Reply];
-		if (reply.type === "error") throw new LedgerError(reply.code, reply.message);
+		if (reply.type === "error") throw new StorageError(reply.code, reply.message);
 		const { restored, report } = reply.value as { readonly restored: StoredState; readonly report?: string };
 		if (report !== undefined) onReport(report);
-		return new Ledger(thread, lock, restored);
+		return new NodeDatabase(thread, lock, restored);
 	} catch (error) {
 		await shutDown(thread, lock);
 		throw error;
@@ -55,7 +55,7 @@ async function shutDown(thread: Worker | MessagePort, lock: FolderLock): Promise
 	lock.release();
 }
 
-export class Ledger {
+export class NodeDatabase {
 	readonly restored: StoredState;
 	readonly #thread: Worker | MessagePort;
 	readonly #lock: FolderLock;
@@ -72,7 +72,7 @@ export class Ledger {
 		thread.on("message", (reply: Reply) => {
 			const request = this.#pending.shift();
 			if (reply.type === "done") request?.resolve(reply.value);
-			else request?.reject(new LedgerError(reply.code, reply.message));
+			else request?.reject(new StorageError(reply.code, reply.message));
 		});
 		thread.on("error", (error) => {
 			this.#finalError = error;
@@ -83,9 +83,9 @@ export class Ledger {
 	/**
 	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change would survive a power cut. With `durable: false` it
 	 * resolves when the change would survive a crash of the process, and the fsync follows about a second later.
-	 * Rejects with LedgerError if nothing was written; a later change may still succeed.
+	 * Rejects with StorageError if nothing was written; a later change may still succeed.
 	 */
-	async keep(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
+	async write(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
 		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
 	}
 
@@ -121,7 +121,7 @@ export class Ledger {
 	async #close(): Promise<void> {
 		if (this.#finalError !== undefined) return;
 		const closed = this.#request({ type: "close" });
-		this.#finalError = new LedgerError("unusable", "the database is closed");
+		this.#finalError = new StorageError("unusable", "the database is closed");
 		await closed;
 	}
 

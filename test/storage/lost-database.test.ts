@@ -6,7 +6,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { restoreCore } from "../../src/daemon/restore.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
-import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
+import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { isLong } from "../long.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
@@ -19,8 +19,8 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 /** Starts the node. Returns whether it has to ask its peers. during: what happens while it runs. */
-async function needsRecovery(during: (ledger: Ledger) => Promise<void> = async () => {}): Promise<boolean> {
-	const ledger = await openLedger({ folder, onReport: () => {}, hasThread: isLong });
+async function needsRecovery(during: (ledger: NodeDatabase) => Promise<void> = async () => {}): Promise<boolean> {
+	const ledger = await openNodeDatabase({ folder, onReport: () => {}, hasThread: isLong });
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
 	await during(ledger);
 	await ledger.close();
@@ -39,9 +39,9 @@ it.each([
 	await needsRecovery();
 	await lose();
 	// Batches of others say nothing about the node's own log.
-	const hearOfOthers = (ledger: Ledger): Promise<void> => ledger.keep({ batches: new JournalMaker().batches(2) });
+	const hearOfOthers = (ledger: NodeDatabase): Promise<void> => ledger.write({ batches: new JournalMaker().batches(2) });
 	expect(await needsRecovery(hearOfOthers)).toBe(true);
-	const answered = (ledger: Ledger): Promise<void> => ledger.keep({ isJournalRecovered: true }, { durable: false });
+	const answered = (ledger: NodeDatabase): Promise<void> => ledger.write({ isJournalRecovered: true }, { durable: false });
 	expect(await needsRecovery(answered)).toBe(true);
 	expect(await needsRecovery()).toBe(false);
 });

@@ -1,8 +1,8 @@
 // Reads the batches of a journal from a node's folder, as their numbers and signatures.
-import { LedgerReader } from "../../src/storage/reader.ts";
+import { DatabaseReader } from "../../src/storage/reader.ts";
 
 export function keptBatches(folder: string, key: string): string[] {
-	const reader = new LedgerReader(folder);
+	const reader = new DatabaseReader(folder);
 	try {
 		return [...reader.batches({ key })].map(({ seq, sig }) => `${seq} ${sig}`);
 	} finally {

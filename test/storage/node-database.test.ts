@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Ledger, openLedger } from "../../src/storage/open-ledger.ts";
+import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { type HashedBatch, batchText } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS, type WireRecord } from "../../src/search/record.ts";
 import { MAX_BATCHES_PER_WANT } from "../../src/search/limits.ts";
@@ -12,14 +12,15 @@ import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { JournalMaker, leaseOf, batchesOf, residue } from "./journal-maker.ts";
 
 let hasThread = true;
-const open = (folder: string): Promise<Ledger> => openLedger({ folder, onReport: (line) => expect.unreachable(line), hasThread });
-const reopen = async (ledger: Ledger, folder: string): Promise<Ledger> => {
+const open = (folder: string): Promise<NodeDatabase> =>
+	openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread });
+const reopen = async (ledger: NodeDatabase, folder: string): Promise<NodeDatabase> => {
 	await ledger.close();
 	return open(folder);
 };
 
 /** The results in the batches, with the index of their journal. */
-async function allRecords(ledger: Ledger): Promise<(readonly (string | number)[])[]> {
+async function allRecords(ledger: NodeDatabase): Promise<(readonly (string | number)[])[]> {
 	const found: (readonly (string | number)[])[] = [];
 	const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, "0");
 	await ledger.records(({ rows }) => {
@@ -37,7 +38,7 @@ const bytesOf = (batches: readonly HashedBatch[]): number =>
 
 describe.each([true, false])("the node database, in a separate thread: %s", (isThread) => {
 	let folder = "";
-	let ledger: Ledger;
+	let ledger: NodeDatabase;
 
 	beforeEach(async () => {
 		hasThread = isThread;
@@ -66,7 +67,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("returns the finders of primes with the results, also for batches that contain nothing else", async () => {
 		const keys = ["k".repeat(43), "l".repeat(43)];
-		await ledger.keep({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
+		await ledger.write({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
 		ledger = await reopen(ledger, folder);
 		const found: unknown[] = [];
 		await ledger.records(({ finders }) => found.push(...finders));
@@ -88,7 +89,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		];
 		const values = { lease, primes, peers, standing: { known: ["a"], wrong: ["b"] }, unwritten: [residue(31)], givenUpKey: "c" };
 		const forks = [{ key: maker.key, batches: twice }];
-		await ledger.keep({ batches, forks, ...values });
+		await ledger.write({ batches, forks, ...values });
 		ledger = await reopen(ledger, folder);
 		const [, , last] = batches;
 		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(twice));
@@ -104,13 +105,13 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("leaves alone what a change does not mention, and replaces older values", async () => {
 		const first = { exponent: 31, finder: 5002, message: null, isTested: true };
 		const unwritten = [residue(31)];
-		await ledger.keep({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
-		await ledger.keep({});
-		await ledger.keep({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
+		await ledger.write({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
+		await ledger.write({});
+		await ledger.write({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
 		ledger = await reopen(ledger, folder);
 		const changed = { lease: leaseOf(1), primes: [{ finder: 5001 }], peers: [{ address: "a:1" }], unwritten, givenUpKey: "" };
 		expect(ledger.restored).toMatchObject(changed);
-		await ledger.keep({ lease: leaseOf(2), peers: [], unwritten: [] });
+		await ledger.write({ lease: leaseOf(2), peers: [], unwritten: [] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
 	});
@@ -119,7 +120,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const maker = new JournalMaker();
 		const resolved: number[] = [];
 		const keeps = maker.batches(50).map(async (batch, at) => {
-			await ledger.keep({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
+			await ledger.write({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
 			resolved.push(at);
 		});
 		// This is the last call, so it resolves after all others.
@@ -133,9 +134,9 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("accepts a batch that it has already, and keeps the first of two batches with the same number", async () => {
 		const maker = new JournalMaker();
 		const [first, second] = maker.batches(2);
-		await ledger.keep({ batches: [first!, second!] });
+		await ledger.write({ batches: [first!, second!] });
 		const other = { ...first!, batch: { ...first!.batch, time: 1 } };
-		await ledger.keep({ batches: [other, first!, second!] });
+		await ledger.write({ batches: [other, first!, second!] });
 		expect(await batchesOf(ledger, maker.key)).toEqual([first!.batch, second!.batch]);
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
@@ -145,14 +146,14 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const maker = new JournalMaker();
 		const [first, second, third] = maker.batches(3);
 		const keeps = [
-			ledger.keep({ batches: [first!] }),
-			ledger.keep({ batches: [third!], lease: leaseOf(1) }),
-			ledger.keep({ givenUpKey: "kept" }),
+			ledger.write({ batches: [first!] }),
+			ledger.write({ batches: [third!], lease: leaseOf(1) }),
+			ledger.write({ givenUpKey: "kept" }),
 		];
 		const outcomes = await Promise.allSettled(keeps);
 		expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
-		expect(outcomes[1]).toMatchObject({ reason: { name: "LedgerError", code: "gap" } });
-		await ledger.keep({ batches: [second!, third!] });
+		expect(outcomes[1]).toMatchObject({ reason: { name: "StorageError", code: "gap" } });
+		await ledger.write({ batches: [second!, third!] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
 		expect(ledger.restored.givenUpKey).toBe("kept");
@@ -161,7 +162,7 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("returns the wanted batches in parts that fit into a message, each once and in order", async () => {
 		const makers = [1, 500, 300].map((recordsEach) => ({ maker: new JournalMaker(), recordsEach }));
 		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
-		await ledger.keep({ batches });
+		await ledger.write({ batches });
 		const sigs: string[] = [];
 		for (let left: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]); left.length > 0;) {
 			const answer = await ledger.batches(left);
@@ -181,16 +182,16 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("streams the results that existed when it was opened, each once and with its journal", async () => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
 		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
-		await ledger.keep({ batches: batches.flat() });
+		await ledger.write({ batches: batches.flat() });
 		const special: WireRecord[] = [
 			[67, "F", "193707721"],
 			[89, "X", "a kind of later days"],
 			[279_999_999, "R", "FFFFFFFFFFFFFFFF", 279_999_998],
 			[89, "L", "0000000000000000", 7],
 		];
-		await ledger.keep({ batches: [makers[1]!.batch(special)] });
+		await ledger.write({ batches: [makers[1]!.batch(special)] });
 		ledger = await reopen(ledger, folder);
-		await ledger.keep({ batches: makers[0]!.batches(5) });
+		await ledger.write({ batches: makers[0]!.batches(5) });
 		const found = await allRecords(ledger);
 		expect(found).toHaveLength(7 * (400 + 401 + 402) + 3);
 		const keyOf = (place: number) => ledger.restored.journals[place]?.key;
@@ -211,14 +212,14 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const batches = one.batches(3);
 		const fork = { key: one.key, batches: [batches[0]!.batch, batches[0]!.batch] } as const;
-		await ledger.keep({ batches: [...batches, ...other.batches(2)], forks: [fork] });
+		await ledger.write({ batches: [...batches, ...other.batches(2)], forks: [fork] });
 		// The batches are deleted, but the evidence against the key stays.
-		await ledger.keep({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
+		await ledger.write({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored.journals.map(({ key }) => key)).toEqual([other.key]);
 		expect(ledger.restored.forks).toEqual([fork]);
-		await ledger.keep({ dropKeys: [one.key] });
-		await ledger.keep({ batches: batches.slice(0, 1) });
+		await ledger.write({ dropKeys: [one.key] });
+		await ledger.write({ batches: batches.slice(0, 1) });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored.forks).toEqual([]);
 		expect(ledger.restored.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
@@ -227,11 +228,11 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 
 	it("can be closed repeatedly, completes earlier calls, and refuses later ones", async () => {
 		const maker = new JournalMaker();
-		const kept = ledger.keep({ batches: maker.batches(5) }, { durable: false });
+		const kept = ledger.write({ batches: maker.batches(5) }, { durable: false });
 		await Promise.all([ledger.close(), ledger.close()]);
 		await ledger.close();
 		await kept;
-		await expect(ledger.keep({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "LedgerError", message: "the database is closed" });
+		await expect(ledger.write({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "StorageError", message: "the database is closed" });
 		ledger = await reopen(ledger, folder);
 		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
 	});

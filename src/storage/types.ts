@@ -32,7 +32,7 @@ export interface StoredPrime {
 	readonly isTested: boolean;
 }
 
-export type LedgerErrorCode =
+export type StorageErrorCode =
 	| "in-use" // Another process holds the lock of the data folder.
 	| "gap" // A batch was to be stored before its predecessor. Only this change is refused.
 	| "damaged" // The next start moves the database aside and salvages its content.
@@ -40,11 +40,11 @@ export type LedgerErrorCode =
 	| "unusable"; // Any other reason, such as a full disk.
 
 /** A problem with the data folder, the database or the key, as opposed to a bug. The message is one line for the user. */
-export class LedgerError extends Error {
-	override readonly name = "LedgerError";
-	readonly code: LedgerErrorCode;
+export class StorageError extends Error {
+	override readonly name = "StorageError";
+	readonly code: StorageErrorCode;
 
-	constructor(code: LedgerErrorCode, message: string) {
+	constructor(code: StorageErrorCode, message: string) {
 		super(message);
 		this.code = code;
 	}

@@ -2,7 +2,7 @@
 // exits, or when nobody reads its output any more. Also keeps long-running commands alive under nohup and on a full disk.
 import { fstatSync, readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
-import { lineWriter, unlessNobodyReads } from "../platform/line-file.ts";
+import { lineWriter, ignoreClosedPipe } from "../platform/line-file.ts";
 import { processStat } from "../platform/process-stat.ts";
 
 /** A command cannot do what the user asked for. Its message is printed without a stack trace, and the exit code is 1. */
@@ -34,7 +34,7 @@ export function installProcessHandlers(): void {
 }
 
 /** Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`, and when the terminal is closed, unless the command runs under nohup. */
-export function onEndSignal(handler: () => void): void {
+export function onStopSignal(handler: () => void): void {
 	for (const signal of ["SIGINT", "SIGTERM", "SIGBREAK"] as const) process.on(signal, handler);
 	if (!survivesHangUp) process.on("SIGHUP", handler);
 }
@@ -76,7 +76,7 @@ export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise
 		if (slowExitMessage === undefined) return;
 		messageTimer = setTimeout(() => process.stderr.write(`${process.stderr.isTTY ? "\n" : ""}${slowExitMessage}\n`), SLOW_EXIT_MS);
 	};
-	onEndSignal(onSignal);
+	onStopSignal(onSignal);
 	try {
 		return await work(interrupt.signal);
 	} catch (error) {
@@ -98,7 +98,7 @@ export function exitOnOutputError(error: NodeJS.ErrnoException): void {
 /** Keeps the process running if nobody reads its output or the disk is full. For long-running commands that write their results to files. */
 export function ignoreOutputErrors(): void {
 	process.stdout.off("error", exitOnOutputError);
-	for (const stream of [process.stdout, process.stderr]) stream.on("error", unlessNobodyReads);
+	for (const stream of [process.stdout, process.stderr]) stream.on("error", ignoreClosedPipe);
 	surviveFullDisk(process.stdout, 1);
 }
 

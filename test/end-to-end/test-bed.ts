@@ -8,7 +8,7 @@ import { freePorts } from "./ports.ts";
 
 export type RunningNode = DaemonProcess & { readonly port: number };
 
-export class Ground {
+export class TestBed {
 	readonly #processes: DaemonProcess[] = [];
 	readonly #peers: PlainPeer[] = [];
 	readonly #folders: string[] = [];
@@ -40,7 +40,7 @@ export class Ground {
 	async peer(node: Pick<RunningNode, "port">, id: number, firstMessageId?: number): Promise<PlainPeer> {
 		const peer = await PlainPeer.dial(node.port, id, firstMessageId);
 		this.#peers.push(peer);
-		await peer.greet();
+		await peer.ping();
 		return peer;
 	}
 
