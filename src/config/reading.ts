@@ -75,6 +75,9 @@ export function readConfig<Table extends Options>(table: Table, commandLine: Com
 	for (const [name, option] of Object.entries(table)) {
 		const found = gathered.get(name);
 		values[name] = found === undefined ? null : parseOption(option.read, found);
+		// The values of a repeated option are joined with commas. That suits a list, but would silently change a name or a path.
+		if (Array.isArray(commandLine[name]) && typeof values[name] === "string")
+			throw new UsageError(`--${name} is given more than once: remove all but one`);
 	}
 	return values as Config<Table>;
 }

@@ -74,6 +74,12 @@ test("the home folder and quotes are recognised in paths that no shell has read"
 	expect(() => read("~anna/gimps")).toThrow(UsageError);
 });
 
+test("a repeated option adds to a list, but is refused for a single name or path", () => {
+	expect(readConfig(NODE_OPTIONS, { "http-allow": ["a", "b"] }, {})["http-allow"]).toEqual(["a", "b"]);
+	expect(() => readConfig(WORK_OPTIONS, { user: ["ada", "ada"] }, {})).toThrow(/^--user is given more than once/);
+	expect(() => readConfig(NODE_OPTIONS, { "data-dir": ["a", "b"] }, {})).toThrow(/^--data-dir is given more than once/);
+});
+
 test("quotes from an environment file are removed", () => {
 	expect(readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_PORT: '"7003"', GIMPS_NODE_NAME: "'lab 7'" })).toMatchObject({
 		port: 7003,
