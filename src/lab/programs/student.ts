@@ -87,6 +87,8 @@ class Student {
 		await new Promise((resolve) => socket.once("close", resolve));
 		clearInterval(heartbeat);
 		this.#translator?.disconnect();
+		// A class would have answered. A node's own port, for example, closes the connection without a word.
+		if (this.#id === 0) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
@@ -102,10 +104,14 @@ class Student {
 		process.exit(error === undefined ? 0 : 1);
 	}
 
+	#exitNotAClass(): Promise<void> {
+		const { host, port } = this.#options.teacher;
+		return this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
+	}
+
 	#handleLine(line: string): void {
 		const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
-		const { host, port } = this.#options.teacher;
-		if (message === null) void this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
+		if (message === null) void this.#exitNotAClass();
 		else if (message.type === "welcome") void this.#onWelcome(message);
 		else if (message.type === "meet") void this.#translator?.openProxy(message.id);
 		else if (message.type === "refused") void this.exit(message.reason);

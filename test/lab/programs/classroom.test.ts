@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
-import { connect, type Socket } from "node:net";
+import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { duplexPair } from "node:stream";
@@ -146,13 +146,16 @@ test("the page shows the error of a program even after a lot of other output", a
 	await student.ended;
 });
 
-test("a student who gives the port of a web page instead of the class's gets a one-line error", async () => {
-	const pagePort = await freePorts();
-	const page = createServer().listen(pagePort, "127.0.0.1");
-	await once(page, "listening");
-	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${pagePort}`]);
+test.each([
+	["a web page", () => createServer()],
+	["a program that disconnects without an answer", () => createTcpServer((socket) => socket.once("data", () => socket.end()))],
+])("a student who gives the port of %s instead of the class's gets a one-line error", async (_name, serve) => {
+	const otherPort = await freePorts();
+	const other = serve().listen(otherPort, "127.0.0.1");
+	await once(other, "listening");
+	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`]);
 	const { code } = await student.ended;
-	page.close();
+	other.close();
 	expect(student.stderr).toMatch(/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/);
 	expect(code).toBe(1);
 });
