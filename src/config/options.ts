@@ -59,7 +59,7 @@ export const SHARED_OPTIONS = {
 	"prove-above": { help: "make a proof if a PRP test takes more seconds than this", fallback: "60", read: parse.integer(0, 1e9) },
 	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
 	"double-check": {
-		help: "share of other nodes' results that this node tests again, from 0 to 1",
+		help: "share of results that all nodes together test again, from 0 to 1",
 		fallback: String(DOUBLE_CHECK_SHARE),
 		read: parse.share,
 	},

@@ -11,7 +11,7 @@ const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const STATE_POLL_INTERVAL_MS = 1_000;
 /** New log entries are collected for this long, and then sent as one event. */
 const ENTRY_DELAY_MS = 100;
-/** Nodes forward a message at most this far, whatever its ttl is. */
+/** With the default --prime-ttl, nodes forward a message at most this far, whatever its ttl is. */
 const MAX_HOPS = 4;
 
 /** An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id of the last one (NodeView.lastEntryId). */

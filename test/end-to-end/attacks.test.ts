@@ -8,7 +8,7 @@ import { labObstacle } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 const obstacle = labObstacle();
-if (obstacle !== undefined) process.stderr.write(`skipped: attacks on a network of their own, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: attacks on a network of their own, because ${obstacle}\n`);
 
 const bed = new TestBed();
 let lab: AttackLab | undefined;

@@ -15,7 +15,7 @@ const library = (existsSync("/usr/lib") ? readdirSync("/usr/lib") : [])
 	.map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`)
 	.find((path) => existsSync(path));
 if (library === undefined)
-	process.stderr.write("skipped: a clock that is set back and forth, for there is no libfaketime here (faketime)\n");
+	process.stderr.write("skipped: a clock that is set back and forth, because there is no libfaketime here (faketime)\n");
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -65,7 +65,7 @@ describe("the image", () => {
 });
 
 const obstacle = labObstacle() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
-if (obstacle !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, because ${obstacle}\n`);
 
 describe.skipIf(obstacle !== undefined)("the composed nodes on a network of their own", () => {
 	const bed = new TestBed();

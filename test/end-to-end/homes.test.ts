@@ -11,7 +11,7 @@ import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
 
 const obstacle = homesObstacle();
-if (obstacle !== undefined) process.stderr.write(`skipped: nodes behind routers, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: nodes behind routers, because ${obstacle}\n`);
 
 /** A router that uses another port for each destination can delay a connection by half a minute, and so can a busy machine. */
 const PATIENCE_MS = 200_000;

@@ -11,10 +11,10 @@ import { until } from "./until.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const obstacle = hasDht ? labObstacle() : "the optional package hyperdht is not installed";
-if (obstacle !== undefined) process.stderr.write(`skipped: a meeting place whose network comes late, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: a DHT bootstrap node whose network starts late, because ${obstacle}\n`);
 const hidden = ["python3", `${ROOT}test/end-to-end/without-netlink.py`, process.execPath, CLI] as const;
 const isHidden = hasDht && spawnSync(hidden[0], [hidden[1], "true"]).status === 0;
-if (!isHidden) process.stderr.write("skipped: networks that cannot be listed, for there is no hyperdht, python3 or seccomp here\n");
+if (!isHidden) process.stderr.write("skipped: networks that cannot be listed, because there is no hyperdht, python3 or seccomp here\n");
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;
@@ -26,21 +26,21 @@ afterEach(async () => {
 test.skipIf(obstacle !== undefined)("gimps-node dht uses an address that appears later, and the next one after a change", async () => {
 	lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 	lab.run("ip -n early address flush dev eth0");
-	const table = bed.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
-	await until("it waits", () => table.stderr.includes("--dht-bootstrap 127.0.0.1:49737"));
+	const dht = bed.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
+	await until("it waits", () => dht.stderr.includes("--dht-bootstrap 127.0.0.1:49737"));
 	for (const address of ["10.77.0.8", "10.77.0.9"]) {
 		lab.run(`ip -n early address flush dev eth0 && ip -n early address add ${address}/24 dev eth0`);
-		await until("it takes the address", () => table.stderr.includes(`--dht-bootstrap ${address}:49737`), 60_000);
+		await until("it takes the address", () => dht.stderr.includes(`--dht-bootstrap ${address}:49737`), 60_000);
 	}
 });
 
 test.skipIf(!isHidden)("a node that may not list the networks of its machine still finds others", async () => {
 	const port = await freePorts(4);
-	const table = bed.run(["dht", "--port", String(port)], { program: hidden });
-	await until("the DHT bootstrap node is running", () => table.stderr.includes("DHT bootstrap node on"));
+	const dht = bed.run(["dht", "--port", String(port)], { program: hidden });
+	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"));
 	const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
 	const [node, other] = await Promise.all([bed.node(joining, { program: hidden }), bed.node(joining)]);
 	await node.logged("link opened");
-	expect(node.stderr).toMatch(/^this system does not tell [^\n]*\n$/);
+	expect(node.stderr).toMatch(/^this system does not allow listing [^\n]*\n$/);
 	expect(other.stderr).toBe("");
 });

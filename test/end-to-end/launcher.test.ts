@@ -30,7 +30,7 @@ function findObstacle(): string | false {
 }
 
 const obstacle = findObstacle();
-if (obstacle !== false) process.stderr.write(`skipped: the launcher on an old Node, for ${obstacle}\n`);
+if (obstacle !== false) process.stderr.write(`skipped: the launcher on an old Node, because ${obstacle}\n`);
 
 const program = [oldNode ?? "", `${ROOT}bin/gimps-node.js`] as const;
 

@@ -17,7 +17,7 @@ interface Lock {
 
 const app = bed.folder();
 const obstacle = existsSync(`${ROOT}dist/cli/main.js`) ? (packed() ?? installed()) : "the command line is not built";
-if (obstacle !== undefined) process.stderr.write(`skipped: the package installed elsewhere, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: the package installed elsewhere, because ${obstacle}\n`);
 
 const installedAt = join(app, "node_modules", "gimps-node");
 const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
@@ -59,7 +59,7 @@ const shell = spawnSync("bash", ["-lc", "node -p '[process.versions.node, proces
 });
 const [oldVersion = "", oldNode = ""] = (shell.stdout ?? "").trim().split(",");
 const isOld = Number.parseInt(oldVersion, 10) < 24;
-if (!isOld) process.stderr.write("skipped: the package on an old Node, for a login shell finds none here\n");
+if (!isOld) process.stderr.write("skipped: the package on an old Node, because a login shell finds none here\n");
 
 test.skipIf(obstacle !== undefined || !isOld)("on an old Node fetches a newer one, and explains what to do if npm cannot", async () => {
 	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };

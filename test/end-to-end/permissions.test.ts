@@ -20,7 +20,7 @@ function obstacle(): string | undefined {
 }
 
 const reason = obstacle();
-if (reason !== undefined) process.stderr.write(`skipped: a node without permissions, for ${reason}\n`);
+if (reason !== undefined) process.stderr.write(`skipped: a node without permissions, because ${reason}\n`);
 
 const bed = new TestBed();
 afterEach(() => bed.close());

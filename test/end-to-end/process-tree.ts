@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
-if (!HAS_PROC) process.stderr.write("skipped: what looks into /proc, for this system has none\n");
+if (!HAS_PROC) process.stderr.write("skipped: what looks into /proc, because this system has none\n");
 
 /** Returns the ids of all direct and indirect child processes. */
 export function descendants(pid: number): number[] {

@@ -14,7 +14,7 @@ import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
 
 const obstacle = homesObstacle();
-if (obstacle !== undefined) process.stderr.write(`skipped: nodes that need a relay, for ${obstacle}\n`);
+if (obstacle !== undefined) process.stderr.write(`skipped: nodes that need a relay, because ${obstacle}\n`);
 
 const PATIENCE_MS = 200_000;
 const QUICK = ["--ping-every", "1", "--stale-after", "4", "--log-format", "json", "--log-level", "debug"];

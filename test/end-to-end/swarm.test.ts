@@ -19,7 +19,7 @@ const PATIENCE_MS = 100_000;
 
 /** Null if the optional packages are not installed. */
 const dht = await loadDht().catch((error: Error) => {
-	process.stderr.write(`skipped: nodes over the swarm, for ${error.message}\n`);
+	process.stderr.write(`skipped: nodes over the swarm, because ${error.message}\n`);
 	return null;
 });
 

@@ -16,7 +16,7 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
-if (!hasScript) process.stderr.write("skipped: what is seen on a terminal, for there is no `script` of util-linux here\n");
+if (!hasScript) process.stderr.write("skipped: what is seen on a terminal, because there is no `script` of util-linux here\n");
 
 const WHOLE_PICTURES = "\u001B[?1049h";
 const LINES_AGAIN = "\u001B[?1049l";

@@ -178,7 +178,8 @@ export class Proofs {
 	/** The trusted, working keys take their turns in descending order of a pseudo-random weight (rendezvous hashing). */
 	#countEarlierTurns(prover: Journal, exponent: number): number {
 		const { activeKeys, evidence, journals } = this.#dependencies;
-		// The prover cannot simply put an accomplice first, because the weights depend on the hash of its batch, and because new keys are not trusted.
+		// The prover cannot simply put an accomplice first, because the weights depend on the hash of its latest batch, and new keys are not trusted.
+		// Nodes that receive several batches at once may compute different orders, which only delays or repeats a check.
 		const salt = fnv1a(prover.hash);
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash ^ salt, exponent);
 		const others = [...activeKeys()].filter((key) => key !== prover.number && evidence.trust.isTrusted(key));
