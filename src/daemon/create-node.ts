@@ -37,7 +37,7 @@ import { SharedChecks } from "./shared-checks.ts";
 import { SystemClock } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
-/** Keeps a worker busy: it tests eight small exponents at a time, and the next eight and a few more are already waiting. */
+/** Keeps a worker busy: it tests up to eight small exponents at a time, and the next ones should already be waiting. */
 const QUEUED_TESTS_PER_WORKER = 20;
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
@@ -45,7 +45,7 @@ export interface Resources {
 	readonly log: Logger;
 	readonly database: NodeDatabase;
 	readonly identity: Identity;
-	/** Two pools of compute processes, so that our own search and the verification of peers' results do not wait for each other. */
+	/** Two pools of compute processes, so that checking peers' primes and proofs need not wait for the long tests of our own search. */
 	readonly searchEngine: Engine;
 	readonly checkEngine: Engine;
 	/** The library for the distributed hash table (DHT) in which nodes find each other over the internet; null without --join. */
@@ -111,7 +111,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			refused: (host, reason) => recorder.onConnectionRefused(host, reason),
 		},
 	);
-	// Messages pass through the conditioner, with which the user of a local cluster can delay them or cut a link. Otherwise it does nothing.
+	// Messages pass through the conditioner, with which the user of a local cluster can delay them or cut a link. Normally it just passes them on.
 	const conditioner = new LinkConditioner({
 		send: (to, message) => {
 			const links = to.map(({ link }) => link);
@@ -139,7 +139,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed,
 		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
-	// In a cluster, one process verifies announced primes for all nodes.
+	// In a cluster, one process runs the short tests of announced primes for all nodes.
 	const sharedChecks = new SharedChecks(checkEngine);
 	const tests = new EngineAdapter({
 		config,
@@ -156,7 +156,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		onFailure: (name, error) => logFailure(name, { err: error }),
 	});
 
-	// Storage. Peers may ask for a damaged batch of results again and again, so a repeated error is not logged.
+	// Storage. Peers may ask for a damaged batch of results again and again, so an error that equals the previous one is not logged.
 	let lastReadError = "";
 	const readBatches = async (requestId: number, wants: readonly Want[]): Promise<void> => {
 		const result = await database.batches(wants).catch(({ message }: Error) => {
@@ -167,7 +167,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed({ type: "batches-read", id: requestId, ...result });
 	};
 
-	// One handler for each output of the core. node/events.ts describes them.
+	// The handlers that perform the outputs of the core. node/events.ts describes the outputs.
 	const driver: Driver = new Driver(core, {
 		clock,
 		observer: recorder,

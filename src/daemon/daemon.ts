@@ -24,7 +24,7 @@ import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
 
-/** A power cut costs at most this much work. It is less than a reservation of exponents (a lease) lasts, so a restarted node still holds its lease. */
+/** How often running tests are saved, and so roughly how much work a power cut costs. */
 const SAVE_INTERVAL_SECONDS = 25;
 const MAINTENANCE_INTERVAL_MS = 60_000;
 /** The search must stay finished for this long before we report it, because a last result of another node may still be on its way. */
@@ -50,7 +50,7 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
 		const searchEngine = await createEngine({ ...limits, dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS, onLog, onReady });
-		// Two workers, so that a peer's claim of a prime does not wait for the check of a proof. They exit soon when idle, because claims are rare.
+		// Two workers, so that a peer's claim of a prime need not wait for the check of a proof. They exit soon when idle, because claims are rare.
 		const checkEngine = await createEngine({ workers: 2, threads: 1, nice, idleSeconds: 2, dataDir: join(folder, "claims"), onLog });
 		return await startNode(config, dependencies, { log, database, identity, searchEngine, checkEngine, dht, respond });
 	} catch (error) {
@@ -75,7 +75,6 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		return stopping;
 	};
 
-	// Listen
 	const address = await transport.listen();
 	const view = createView(config, node, { name, id, port: config.port, key, version: VERSION }, dependencies.linesLost);
 	const httpUrl = await httpServers.open({ id, name }, view, createControl(node)).catch(async (error: unknown) => {
@@ -87,7 +86,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 	if (!isLoopback(config.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });
 
-	// Join the network right away. The search begins with the input "loaded", when all stored results and imported lists are known.
+	// Join the network right away. The search begins with the input "loaded", after the stored results and any imported lists of GIMPS results are read.
 	driver.feed({ type: "start", restored: restoreCore(database.restored, key) });
 	transport.join();
 	await node.lists.read();
@@ -99,12 +98,13 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	sampleSpeed();
 	timers.push(setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(), setInterval(() => maintain(node), MAINTENANCE_INTERVAL_MS).unref());
 	return {
-		/** Resolves when all exponents up to --to are resolved and the peers know that. */
+		/** Resolves when all exponents up to --to are resolved, and the peers have this node's results or have had a minute to fetch them. */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.shared?.journals.isKeyUnusable === true, 0),
 		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
 		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
+			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks the cluster to test the primes that peers announce.
 			node.conditioner.onHeld = (count) => sendToCluster({ type: "held", count });
 			node.sharedChecks.sendToCluster = sendToCluster;
 			if (message.type === "check") node.sharedChecks.onAnswer(message);
@@ -144,7 +144,7 @@ function maintain({ core, engines, database, tests, recorder, workDone }: Daemon
 	recorder.write("searching", { above, exponent, tests_done: tests.testsDone, squarings: workDone().squarings });
 }
 
-/** Resolves once the condition has been true for `durationMs` without interruption. */
+/** Polls the condition, and resolves once it has been true at every poll for `durationMs`. */
 async function waitUntil(condition: () => boolean, durationMs: number): Promise<void> {
 	let trueSince: number | null = null;
 	while (trueSince === null || performance.now() - trueSince < durationMs) {
@@ -154,7 +154,7 @@ async function waitUntil(condition: () => boolean, durationMs: number): Promise<
 	}
 }
 
-/** With --join a node is named after its computer. Undefined if the host name says nothing, such as "localhost" or the hex id of a container. */
+/** The default name with --join. Undefined if the host name says nothing: it is empty, "localhost", a number, or the hex id of a container. */
 function computerName(): string | undefined {
 	const [name = ""] = hostname().split(".");
 	return /^(|localhost|\d+|[0-9a-f]{12})$/.test(name) ? undefined : name;

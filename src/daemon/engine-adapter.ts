@@ -1,7 +1,7 @@
 // Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results back to the core. There are two kinds:
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled test is never answered.
-// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It must not wait behind long tests of the search.
-// A test first looks for a factor. If it finds none, it squares a number about `exponent` times; the final value (the residue) shows whether it is a prime.
+// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It should not wait behind other, long tests of the search.
+// A test may first look for a factor. Without one, it squares a number about `exponent` times; the final value (the residue) shows whether it is a prime.
 import type { NodeConfig } from "../config/options.ts";
 import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgress, TestResult, TriedElsewhere } from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
@@ -13,9 +13,9 @@ import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
 
-/** If the search engine will be free within this time, it also tests claims. That saves starting a process of the check engine. */
+/** If the search engine is busy but will be free within this time, it also tests claims. That saves starting a process of the check engine. */
 const MAX_CLAIM_WAIT_SECONDS = 3;
-/** Claims of smaller exponents are tested in the daemon's own process, which takes 2 ms at most. */
+/** Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms. */
 const MIN_ENGINE_EXPONENT = 1_300;
 /** The core requests only checks that should be short (secondsPerCheck), but the estimate may be wrong, or the machine busy. */
 const CLAIM_TIMEOUT_MS = 300_000;
@@ -38,7 +38,7 @@ interface Dependencies {
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "addOwn" | "drop">;
 	readonly feed: (input: Input) => void;
-	/** How far others have already looked for factors, according to imported lists. */
+	/** How far others have already looked for factors, according to imported lists of GIMPS results. */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
@@ -56,7 +56,7 @@ export class EngineAdapter {
 		this.#dependencies = dependencies;
 	}
 
-	/** Answers with the input "tested" or "test-failed". */
+	/** Answers with the input "tested" or "test-failed", unless the test is cancelled. */
 	test(exponent: number, kind?: TestKind): void {
 		const test = { exponent, abort: new AbortController() };
 		this.#searchTests.set(exponent, test);

@@ -1,5 +1,5 @@
 // Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into known.sqlite, including lists that are imported later:
-// - Their factors are verified and then published in the node's journal, its signed log of results.
+// - If the search is shared, their factors are verified and then published in the node's journal, its signed log of results.
 // - The search can ask whether an exponent is listed as composite, and the engine how far others have already looked for factors.
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
@@ -19,6 +19,7 @@ const JOURNAL_POLL_INTERVAL_MS = 5;
 
 interface KnownListsOptions {
 	readonly config: Pick<NodeConfig, "data-dir" | "from" | "to">;
+	/** The node's public key. */
 	readonly key: string;
 	/** The number of results that wait to be written to the journal; null if the node has no journal, because it searches alone. */
 	readonly unpublishedRecords: () => number | null;
@@ -94,7 +95,7 @@ export class KnownLists {
 		return this.#composites[low] === exponent;
 	}
 
-	/** How far others looked for factors; undefined if no list reports any such work. */
+	/** How far others looked for factors, by trial division (up to `bits`) and by the P-1 method (bound `b1`); undefined if no list reports any such work. */
 	triedElsewhere(exponent: number): ReportedWork | undefined {
 		const work = this.#store?.reported(exponent);
 		return work !== undefined && work.bits + work.b1 > 0 ? work : undefined;
@@ -113,7 +114,7 @@ export class KnownLists {
 		const store = this.#store;
 		const newestList = this.#lastListId;
 		if (store === null || unpublishedRecords() === null || store.lastImportPublishedBy(key) === newestList) return;
-		// Nodes that share the lists take turns. The later ones have received the first one's factors by then, and skip them as resolved.
+		// Nodes that share the lists take turns. The later ones skip the factors that they have received from the first one by then.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
 		const lastPublishedList = store.lastImportPublishedBy(key);

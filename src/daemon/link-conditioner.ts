@@ -1,6 +1,6 @@
 // Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all messages, pause them and step through them, or cut the
-// link between two nodes. All outgoing messages of the node pass through here, and keep their order; normally they are sent at once.
-// A pause also suspends the node's timer, so that it does not evict peers for a silence that the pause has caused.
+// link between two nodes. All outgoing messages of the node pass through here, and keep their order on each link; normally they are sent at once.
+// A pause also suspends the node's timer, so that it does not evict its silent peers meanwhile.
 import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
@@ -66,7 +66,6 @@ export class LinkConditioner<Sent = AnyMessage> {
 		this.#dependencies = dependencies;
 	}
 
-	/** Handles a command from the cluster. */
 	handleCommand(message: ConditionerMessage): void {
 		if (message.type === "turn") return this.#conditions.isPaused ? this.#dependencies.wake() : undefined;
 		if (message.type === "step") return this.#releaseWhile(({ sentAt }) => sentAt < message.before);

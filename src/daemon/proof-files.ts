@@ -1,5 +1,5 @@
 // The node's folder of proof files. A proof lets other nodes verify a long primality test in a fraction of its time; they download it in pieces, by its
-// SHA-256 hash. When disk space runs out, the oldest proofs are deleted, which does not affect the results. The files are:
+// SHA-256 hash. When they take too much space, the oldest proofs are deleted, which does not affect the results. The files are:
 //   M<exponent>-<power>.new   being written by a test of this node
 //   <hash>.part               being downloaded from a peer
 //   <hash>.proof              complete, and either our own or verified; offered to peers
@@ -35,7 +35,7 @@ export class ProofFiles {
 	readonly #options: ProofFilesOptions;
 	/** The hashes of the .part files. */
 	readonly #downloads = new Set<string>();
-	/** Writes and deletions run one after another. Resolves when the last one has ended. */
+	/** The file operations of storePiece() and drop() run one after another. Resolves when the last one has ended. */
 	#queue: Promise<void> = Promise.resolve();
 
 	constructor(options: ProofFilesOptions) {
@@ -45,9 +45,9 @@ export class ProofFiles {
 		for (const name of readdirSync(folder)) if (name.endsWith(".part")) rmSync(join(folder, name), { force: true });
 	}
 
-	/** Plans the proof of a new test. One of power n is verified 2^n times faster than the test, but a higher n needs more disk. Undefined if none fits. */
+	/** Plans the proof of a new test. With power n it is verified about 2^n times faster than the test; a higher n needs more disk. Undefined if none fits. */
 	async plan(exponent: number): Promise<ProofOptions | undefined> {
-		const power = powerWithin(exponent, defaultPower(exponent), await this.#usableBytes(0));
+		const power = powerWithin(exponent, defaultPower(exponent), await this.#usableBytes());
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 
@@ -118,8 +118,8 @@ export class ProofFiles {
 		}
 	}
 
-	/** `ownBytes` is space that our files occupy now, and that counts as free. */
-	async #usableBytes(ownBytes: number): Promise<number> {
+	/** How much disk space may be used. `ownBytes` is space that our files occupy now, and that counts as free. */
+	async #usableBytes(ownBytes = 0): Promise<number> {
 		const { bavail, bsize } = await statfs(this.#options.folder);
 		return Math.min(this.#options.maxBytes, (ownBytes + bavail * bsize) * MAX_SHARE_OF_FREE_DISK);
 	}

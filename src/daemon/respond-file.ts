@@ -1,6 +1,6 @@
 // With --respond FILE, users replace the rules by which the node answers messages with a function of their own, in TypeScript, JavaScript or Python.
 // This file loads that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
-// the problem is logged once, with file and line, and the message stays unanswered.
+// the message stays unanswered, and the problem is logged, but not its repetitions.
 import { readFileSync, statSync, unwatchFile, watchFile } from "node:fs";
 import { basename, dirname, extname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -27,7 +27,7 @@ export class RespondFileError extends Error {
 }
 
 const MAX_LOGGED_PROBLEMS = 64;
-/** While the function runs, the node does nothing else and does not even react to Ctrl-C. After this time its peers have evicted it anyway. */
+/** While the function runs, the node does nothing else and does not even react to Ctrl-C. After this time its peers normally evict it anyway. */
 const RESPOND_TIMEOUT_MS = 10_000;
 /** Polling also notices editors that replace a file instead of writing to it. */
 const WATCH_INTERVAL_MS = 500;
@@ -66,7 +66,7 @@ async function loadPython(): Promise<Python> {
 	return new Python(await loadMicroPython({ stdout: (line: string) => process.stderr.write(`${line}\n`) }));
 }
 
-/** Returns a function that always calls the latest version of the user's function. If a saved version cannot be loaded, the previous one stays in use. */
+/** Returns a function that calls the latest version of the user's function. If a saved version cannot be loaded, the previous one stays in use. */
 export function withReloading(respond: Respond, file: string, recorder: EventRecorder, isStopping: () => boolean): Respond {
 	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
 	let current = guarded(respond, file, onProblem);
@@ -88,7 +88,7 @@ export function withReloading(respond: Respond, file: string, recorder: EventRec
 	return (state, message) => current(state, message);
 }
 
-/** Wraps the user's function so that it never throws, always ends, and returns only valid actions. */
+/** Wraps the user's function so that an error, a timeout or an invalid result gives no actions, and is reported to `onProblem`. */
 export function guarded(respond: Respond, file: string, onProblem: ProblemListener, timeout = RESPOND_TIMEOUT_MS): Respond {
 	const logged = new Set<string>();
 	// Node can put a timeout on a script but not on a function call, so the function is called from a one-line script.

@@ -6,6 +6,7 @@ import type { Retired } from "../storage/identity.ts";
 import type { StoredState } from "../storage/types.ts";
 
 export function restoreCore(stored: StoredState, ownKey: string): RestoredCore {
+	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database was lost: peers must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },

@@ -1,4 +1,4 @@
-// When a peer announces a prime, each node tests it. In a cluster, all nodes would start a compute process of 20 MB for that at the same moment. So they
+// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a compute process of 20 MB for that at the same moment. So they
 // send short tests to the cluster's main process instead, which runs them in one shared process (lab/cluster/shared-checks.ts).
 // This is the node's side. Outside a cluster it just passes each test to the node's own engine.
 import { once } from "node:events";
@@ -18,7 +18,7 @@ export interface CheckAnswer extends CheckRequest {
 }
 
 export class SharedChecks {
-	/** Null if the node does not belong to a cluster. */
+	/** Set when the first message from a cluster arrives; null outside a cluster. */
 	sendToCluster: ((request: CheckRequest) => void) | null = null;
 	readonly #ownEngine: Engine;
 	/** Requests that wait for the cluster's answer, by exponent. */

@@ -1,6 +1,6 @@
 // The types that the HTTP server shares with the daemon and the cluster behind it, and with the page in front of it: what a node reports (NodeState,
 // NodeView), what can be done to a node (NodeControl) or a cluster (ClusterControl), the routes, and the counters of /metrics.
-// The field names are part of the public API. Times are Unix seconds.
+// The field names are part of the public API. Timestamps are Unix seconds.
 //
 // NODE_STATE describes the answer of GET /state as an example object, from which schema.ts derives the type, the defaults and a parser. In such an
 // example `[0]` means a list of numbers, NUMBER a number or null, and TIME a timestamp.
@@ -15,7 +15,7 @@ export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
 /** How many exponents have each kind of result. `count` is one number, or a list with a number for each column of the strip. */
 const countsByResult = <Count>(count: Count) => ({
 	factored: count,
-	/** Tested once: by a single key, or by a node that searches alone. */
+	/** Tested, but not double-checked. */
 	tested: count,
 	double_checked: count,
 	disputed: count,
@@ -46,7 +46,7 @@ const STRIP_STATE = {
 	scale: "linear" as "linear" | "log",
 	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: [0],
-	/** Exponents without a result. Estimated for columns in which no node has searched yet. */
+	/** Exponents without a result. Partly an estimate, where this node has not looked for small factors yet. */
 	open: [0],
 	...countsByResult([0]),
 	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
@@ -57,7 +57,7 @@ const SEARCH_STATE = {
 	/** Compute processes; 0: this node does not search. */
 	workers: 0,
 	testing: [TESTING_STATE],
-	/** The search looks for the next Mersenne exponent above this one; null while it pauses. */
+	/** The search looks for the next Mersenne exponent above this one; null while it pauses, and when it has finished. */
 	above: NUMBER,
 	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
 	next_look: nullable(TIME),
@@ -93,9 +93,9 @@ const SEARCH_STATE = {
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The first intervals without results between the frontier and the highest resolved exponent: from <= p < below. is_held: a node works there. */
+	/** The first intervals without results between the frontier and the highest resolved exponent: from <= p < below. is_held: a node has a lease there. */
 	gaps: [{ from: 0, below: 0, is_held: false }],
-	/** The resolved exponents of the search range. Those with a small factor need no test, and are not counted. */
+	/** The exponents of the search range that have results; all 0 in mode "alone". Those with a small factor need no test, and are not counted. */
 	settled: countsByResult(0),
 	/** The journals that this node stores, and the results in all of them. */
 	journals: 0,
@@ -163,7 +163,7 @@ export const NODE_STATE = {
 	confirmations: [{ exponent: 0, finder: NUMBER, timestamp: TIME }],
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: 10,
-	/** The latest 64 nodes with which this node has exchanged messages since it started. */
+	/** Up to 64 nodes with which this node has exchanged messages since it started. The one that has been silent the longest is forgotten first. */
 	acquaintances: [
 		{
 			/** Null in the one entry for all connections whose node was not identified. */
@@ -204,14 +204,14 @@ export interface MessageEntry {
 	readonly ttl: number;
 	readonly data: number | null;
 	readonly msg_originator_addr?: string;
-	/** What a message of the shared search is about, in words. */
+	/** What the message is about, in words. Absent for messages of the base protocol. */
 	readonly about?: string;
 	readonly timestamp: number;
 	/** Present on received messages only. */
 	readonly received?: true;
 	/** The node at the other end of the link. */
 	readonly peer: number;
-	/** Present only if this node had received the message before. */
+	/** Present only if this node had received the message before, or had created it. */
 	readonly duplicate?: true;
 }
 
@@ -239,7 +239,7 @@ export interface SeenFind {
 
 /** The answer of GET /finds. */
 export interface SeenFinds {
-	/** Increases with each change, and is never lower after a restart. */
+	/** Increases with each change. It starts at the current time in milliseconds, so that it also increases across restarts. */
 	readonly revision: number;
 	readonly finds: readonly SeenFind[];
 	/** Test broadcasts, which are PRIME messages about 2^2 - 1. A node that knows no larger prime also sends one on each new link. */
@@ -273,7 +273,7 @@ export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
 	/** Added to the latency of each message. */
 	readonly delay_ms: number;
-	/** While the cluster is paused, no message arrives, and the nodes' clocks stand still. */
+	/** While the cluster is paused, no message arrives, and the nodes' timers are suspended. */
 	readonly is_paused: boolean;
 	/** The number of messages that the pause holds back; null if the cluster is not paused, or the nodes have not reported yet. */
 	readonly under_way: number | null;
@@ -372,12 +372,12 @@ export function isNodeEndpoint(name: string): name is NodeEndpoint {
 	return Object.hasOwn(NODE_ENDPOINTS, name);
 }
 
-/** The counters of a daemon. Each row has the name in /metrics, the help text, and the label if the counter is broken down by one. */
+/** The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text, and the label if the counter is broken down by one. */
 export const COUNTERS = {
 	duplicates: ["duplicate_messages_total", "Messages received that had been seen before."],
 	evictions: ["evictions_total", "Peers evicted because they were silent for too long."],
 	links_opened: ["links_opened_total", "Connections on which the peer identified itself."],
-	links_closed: ["links_closed_total", "Connections to identified peers that ended."],
+	links_closed: ["links_closed_total", "Connections that ended, whether or not the peer had identified itself."],
 	bytes_received: ["received_bytes_total", "Bytes received from peers."],
 	bytes_sent: ["sent_bytes_total", "Bytes sent to peers."],
 	pairs_relayed: ["relayed_pairs_total", "Pairs of nodes that were connected through this node."],
@@ -387,7 +387,7 @@ export const COUNTERS = {
 	claims_refuted: ["claims_refuted_total", "Claimed primes that this node proved to be composite."],
 	pages_written: ["pages_written_total", "Signed batches of results that this node added to its own journal."],
 	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
-	pages_refused: ["pages_refused_total", "Signed batches refused because of a wrong signature or number."],
+	pages_refused: ["pages_refused_total", "Signed batches refused for a wrong signature, or for not continuing their journal."],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result of another node."],
 	tests_done: ["tests_total", "Tests completed."],

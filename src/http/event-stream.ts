@@ -22,7 +22,7 @@ interface EventStreamOptions {
 interface SendOptions {
 	/** A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
 	readonly id?: string | undefined;
-	/** A key. If an event with the same key is still queued, the new event replaces it. */
+	/** Any name. If an event that was sent with the same name is still queued, the new event replaces it. */
 	readonly replaces?: string;
 	/** Write it immediately, because a user is waiting for it. */
 	readonly isUrgent?: boolean;
@@ -56,7 +56,7 @@ export class EventRoute {
 export class EventStream {
 	readonly #output: Writable;
 	readonly #options: EventStreamOptions;
-	/** The text of the next write, by the `replaces` key of each event. Events without such a key get a serial number. */
+	/** The text of the next write, by the `replaces` name of each event. Events without one get a serial number. */
 	readonly #queue = new Map<string | number, string>();
 	#nextSerial = 0;
 	#writeTimer: NodeJS.Timeout | undefined;

@@ -17,9 +17,9 @@ export interface Find {
 	readonly found: number;
 	/** In the order in which they arrived. */
 	readonly hops: readonly Hop[];
-	/** When each node accepted the prime, by the node's id. Includes the finder. */
+	/** When each node accepted the prime, by the node's id. Empty for a test broadcast. */
 	readonly agreed: Readonly<Record<string, number>>;
-	/** The nodes that tested the prime. The others accepted it because it is in the list of known primes. */
+	/** Those nodes in `agreed` that found the prime, or confirmed it by a test of their own. */
 	readonly tested: readonly number[];
 }
 
@@ -144,7 +144,7 @@ function entryKey({ msg_originator, msg_id, msg_forwarder, peer, ttl, received, 
 	return `${msg_originator}:${msg_id} ${msg_forwarder} ${peer} ${ttl} ${received} ${timestamp}`;
 }
 
-/** Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields. Returns null if it is invalid. */
+/** Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields. Returns null unless it has the three numbers that all wrote. */
 export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found") ? { msg_id: 0, hops: [], agreed: {}, tested: [], ...raw } : null;
 }

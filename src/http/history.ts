@@ -1,4 +1,4 @@
-// What a dashboard remembers, so that a page that is opened late shows the same as one that was open from the start: how each prime spread, and the speed
+// What a dashboard remembers, so that a page that is opened late can also show the past: how each prime spread, and the speed
 // of each node over time. It polls GET /finds of every node and collects the answers (finds.ts); serve.ts sends each change to the browsers.
 // The primes are also written to a file, if one is given, so that they survive a restart of the dashboard.
 import { setTimeout as delay } from "node:timers/promises";
@@ -58,7 +58,7 @@ export class History {
 		return { finds: this.#finds.list(), pace: this.#samples };
 	}
 
-	/** Calls the listener with each change. Returns the function that unsubscribes. */
+	/** Returns the function that unsubscribes. */
 	onChange(listener: (change: HistoryPart) => void): () => void {
 		this.#listeners.add(listener);
 		return () => this.#listeners.delete(listener);

@@ -5,7 +5,7 @@
 import type { MessageEntry } from "./contract.ts";
 import type { Find, FindRecord, Hop } from "./finds.ts";
 
-/** A node that forwards a broadcast does so within this time. */
+/** We assume that a node that forwards a broadcast does so within this time. */
 const MAX_FORWARD_DELAY_SECONDS = 2;
 
 /** ORIGINATOR:MSG_ID, which is the same for all copies of one announcement. */

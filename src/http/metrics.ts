@@ -5,7 +5,7 @@ import { COUNTERS, type NodeCounters, type NodeState, type NodeView, type Testin
 
 type ValuesByLabel = Readonly<Record<string, number>>;
 
-/** Peers can invent any number of message types. Label values beyond this number are counted together as "other". */
+/** Limits the time series of one metric. Label values beyond this number are counted together as "other". */
 const MAX_LABEL_VALUES = 64;
 
 const GAUGES: readonly [name: string, help: string, value: (state: NodeState) => number | ValuesByLabel, label?: string][] = [
@@ -61,7 +61,6 @@ export function createNodeMetrics(view: NodeView) {
 	return { contentType: registry.contentType, text: async () => (await registry.metrics()).replaceAll(UNMEASURED, "") };
 }
 
-/** Returns the configuration of a metric whose values are read at each scrape. */
 function metricConfig(metric: string, help: string, label: string | undefined, read: () => number | ValuesByLabel) {
 	return {
 		name: `gimps_node_${metric}`,

@@ -66,7 +66,7 @@ export class NodeApi {
 
 	/**
 	 * Sends the node's state and message log to the listener, and from then on each changed state and all new log entries. A client that reconnects
-	 * passes `lastEventId`, and receives only the entries that it has missed. Returns the function that unsubscribes.
+	 * passes `lastEventId`, and of the log receives only the entries that it has missed. Returns the function that unsubscribes.
 	 */
 	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
 		let lastStateJson = "";

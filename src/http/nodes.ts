@@ -36,7 +36,7 @@ export interface WatchedNode {
  * - added {}: the node was added to the list
  * - reach {reachable, reason}: the node has begun or ceased to answer
  * - state {state, behind}: its new state, and the seconds by which its clock is behind ours
- * - message {boot, sequence, entries}: new entries of its message log, and the two parts of NodeView.lastEntryId()
+ * - message {boot, sequence, entries}: new entries of its message log. `boot` changes with each start of the node; `sequence` numbers the last entry
  */
 export interface MergedEvent {
 	readonly node: WatchedNode;
@@ -154,7 +154,7 @@ export class WatchedNodes {
 	#onNodeEvent(node: WatchedNode, { event, value, id = "" }: NodeEvent): void {
 		if (event === "state") {
 			this.identify(node, value);
-			// Two nodes with the same id could not be told apart: commands for one would reach the other.
+			// Two nodes with the same id could not be told apart: commands for one would reach the other. #follow() reports the node as unreachable.
 			if (node.id === null) throw new Error("another node of the list has the same id");
 			this.#publish(node, "state", { state: value, behind: node.clockOffset });
 		} else if (event === "message" && Array.isArray(value)) {

@@ -16,7 +16,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 	svg: "image/svg+xml",
 };
 
-/** Returns a Content-Security-Policy. Kinds of content that `allowed` does not name may come from this server only. */
+/** Returns a Content-Security-Policy. Each of these five kinds of content may come from this server only, unless `allowed` gives its sources. */
 export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string }): string {
 	const sources = { script: "'self'", style: "'self'", img: "'self'", connect: "'self'", worker: "'self'", ...allowed };
 	const rules = Object.entries(sources).map(([kind, from]) => `${kind}-src ${from}`);
@@ -24,7 +24,7 @@ export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | 
 }
 
 const POLICY = contentPolicy({});
-/** gossip.html simulates a network and runs code that the user types. Its policy forbids connections, so that code cannot reach our nodes. */
+/** gossip.html simulates a network and runs code that the user types. Its policy forbids connections to servers, so that code cannot reach our nodes. */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
 	"micropython.js": "../standalone/micropython.js",
@@ -40,7 +40,7 @@ const SIMULATION_POLICY = contentPolicy({
 /** Valid file names. None of them leads out of the folder. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
-/** path: relative to the folder of the page; "" is the page itself. Returns null if there is no such file. */
+/** path: relative to the folder of the page; "" is the page itself. A missing file gives null, except that a missing page gives a 503. */
 export async function readPageFile(path: string, acceptsGzip: boolean): Promise<HttpResponse | null> {
 	const name = path === "" ? "index.html" : path;
 	const type = CONTENT_TYPES[name.split(".").at(-1) ?? ""];

@@ -1,7 +1,7 @@
 // Lenient parsing of JSON from other programs, with an example object as the schema. The example gives the TypeScript type, and the default for each
 // field that is missing or has the wrong type. Unknown fields are dropped, and no input makes it throw:
 //   parseLike({ name: "?", ports: [0], parent: NUMBER }, { name: 7, ports: [80, 443], x: 1 })   gives   { name: "?", ports: [80, 443], parent: null }
-// The functions at the end read single values in the same lenient way.
+// The default of a list is the empty list. Very long lists and texts are cut. The functions at the end read single values in the same lenient way.
 
 /** Far more than the links of a node, or the tests that it can run. */
 const MAX_LIST_LENGTH = 1_024;
@@ -57,7 +57,6 @@ export function numberOf(raw: unknown): number | null {
 	return typeof raw === "number" && Number.isFinite(raw) ? raw : null;
 }
 
-/** Whether `raw` is an object in which all the named fields are numbers. */
 export function hasNumbers<Name extends string>(raw: unknown, ...names: readonly Name[]): raw is Readonly<Record<Name, number>> {
 	const fields = fieldsOf(raw);
 	return names.every((name) => numberOf(fields[name]) !== null);

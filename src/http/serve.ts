@@ -2,7 +2,7 @@
 // one for all its nodes. docs/HTTP.md describes the routes for users.
 //   /                              the page (page-files.ts)
 //   /ENDPOINT                      an endpoint of the node in this process, if there is one, such as /state (node-api.ts)
-//   /PORT/ENDPOINT                 the same for each node of the dashboard; the request is forwarded if that node runs in another process
+//   /PORT/ENDPOINT                 the same for the node with the id PORT; the request is forwarded if that node runs in another process
 //   /nodes, /nodes/events          the list of nodes, and the events of all of them in one stream (nodes.ts)
 //   /nodes/finds, /nodes/rumours   how each prime and each test broadcast spread (history.ts)
 //   /visitors                      the people whose browsers have joined as nodes (visitors.ts)
@@ -49,7 +49,7 @@ export function startNodeHttp(options: NodeHttpOptions): Promise<Dashboard> {
 	return start(options, (ownUrl) => [{ url: ownUrl, port: view.state().id, api: new NodeApi(view, control) }, ...peers]);
 }
 
-/** Starts a dashboard for nodes in other processes. */
+/** Starts a dashboard for a list of nodes, such as those of a cluster. */
 export function startClusterHttp(options: HttpOptions & { readonly nodes: readonly NodeAddress[] }): Promise<Dashboard> {
 	return start(options, () => options.nodes);
 }

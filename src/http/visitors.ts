@@ -59,7 +59,7 @@ interface VisitorsOptions {
 	readonly attend?: ((request: IncomingMessage, socket: Duplex, head: Buffer) => void) | undefined;
 }
 
-/** Visitors whose names are remembered, so that their finds can be credited after they left. */
+/** How many visitors' names are remembered, so that their finds can be credited after they have left. */
 const MAX_VISITORS = 200;
 
 /** Rejects with the system's error, such as EADDRINUSE. */

@@ -50,7 +50,7 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 	return { release };
 }
 
-/** The process id, with the host name if the process runs in another container. */
+/** The process id, with the host name if that differs from ours, as in another container. */
 function describeHolder(path: string): string {
 	const text = attempt(() => readFileSync(path, "utf8"), "(unknown)");
 	const [pid = "(unknown)", host] = text.trim().split(" ");

@@ -1,5 +1,5 @@
-// The worker thread that owns the SQLite database, and answers the daemon's requests in the order in which they arrive. All writes that are waiting go into
-// one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
+// Owns the SQLite database, and answers the daemon's requests in the order in which they arrive. Usually runs as a worker thread (see node-database.ts).
+// Consecutive writes that are waiting go into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
 import { statSync } from "node:fs";
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
@@ -19,7 +19,7 @@ export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
 	| { readonly type: "error"; readonly code: StorageErrorCode; readonly message: string };
 
-/** A write that was committed without an fsync gets one after this time. */
+/** A write that was committed without an fsync gets one within about this time. */
 const SYNC_DELAY_MS = 1_000;
 
 /** Opens the database, and answers the requests that arrive at the port. */

@@ -3,7 +3,7 @@
 // 2. If it is damaged, copy what is intact into ledger.sqlite.new (salvage.ts), rename the damaged file, and put the new one in its place.
 // 3. Open it for writing, and read the state with which the node resumes.
 // Losing data is dangerous. The node publishes its results in its journal, a chain of numbered, signed batches, and if it ever used a number twice, peers
-// would reject its key for good. So after a loss we store the key in the row `lostKey` of the table "notes": the node then asks its peers for the last number.
+// would reject its key for good. So after a loss we store the key in the table "notes" (NOTES.lostKey): the node then asks its peers for the last number.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -17,7 +17,7 @@ import { hashText } from "./signatures.ts";
 import { openSqlite, query, rowByRow, toStorageError } from "./sqlite.ts";
 import { isBatchOf, Store } from "./store.ts";
 
-/** How long to wait for another writer, which can only be a user with SQLite's own tools. */
+/** How long to wait if another process, such as one of SQLite's own tools, has locked the database. */
 const BUSY_TIMEOUT_MS = 5_000;
 /** The integrity check reads the whole file, at about 1 GB a second. Larger files skip it; their batches are still checked when they are read. */
 const MAX_CHECKED_BYTES = 256 * 1_048_576;
@@ -115,7 +115,7 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
 		const { batchCount, isComplete } = salvage(path, store);
-		// openForWriting() has noted a loss. We clear that note if all journals could be copied.
+		// If the node has a key, openForWriting() has noted a loss. We clear that note if all journals could be copied.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
@@ -137,7 +137,7 @@ function swapInNewDatabase(path: string): string {
 	return movedTo;
 }
 
-/** Reads the small tables and the end of each journal. Throws StorageError if they are damaged, before the next write overwrites or builds on them. */
+/** Reads the end of each journal, and all tables that hold no batches. Throws StorageError if they are damaged, before a write builds on them. */
 function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
 	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j

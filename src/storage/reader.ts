@@ -1,4 +1,4 @@
-// Reads a node's database for `gimps-node results`. It takes no lock and changes nothing, so it also works while the node is running.
+// Reads a node's database for `gimps-node results`. It does not lock the data folder and only reads, so it also works while the node is running.
 import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import type { Batch } from "../search/batch.ts";
@@ -52,7 +52,6 @@ export class DatabaseReader {
 		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}
 
-	/** May be called any number of times. */
 	close(): void {
 		if (this.#database.isOpen) this.#database.close();
 	}

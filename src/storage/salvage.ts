@@ -1,6 +1,6 @@
 // Copies what is still intact from a damaged database into a new one, and never changes the damaged file. Each key's journal, a hash chain of signed
-// batches of results, is copied up to its first missing or altered batch; the node fetches the rest from its peers later. The small tables are copied as
-// far as SQLite can read them.
+// batches of results, is copied up to its first missing or altered batch; the node fetches the rest from its peers later. The "small tables", which hold
+// the node's other state (primes, peers, its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";
@@ -29,6 +29,7 @@ export function salvage(damagedPath: string, target: Store): { readonly batchCou
 		batchCount++;
 	}
 	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
+	// A write takes no null for the lease (the reserved exponents): a missing one has to be left out.
 	target.write([{ ...values, ...(lease !== null && { lease }), durable: false, batches: [] }]);
 
 	const journals = readUntilDamage(database, "journals");
@@ -36,7 +37,7 @@ export function salvage(damagedPath: string, target: Store): { readonly batchCou
 		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
 		return head.seq === seq && head.hash === hash;
 	};
-	// The notes say whether the damaged database was itself still recovering from an earlier loss.
+	// The note `lostKey` is not empty if the damaged database was itself still recovering from an earlier loss.
 	const hadNoEarlierLoss = lostKey === "" && readUntilDamage(database, "notes").isIntact;
 	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && journals.rows.every(isCopiedToItsEnd) };
 }

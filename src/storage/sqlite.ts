@@ -60,7 +60,7 @@ export function toStorageError(error: unknown, path: string): StorageError {
 	throw error;
 }
 
-/** SQLite reports only that it cannot open or read a file. This asks the file system for the reason. */
+/** SQLite does not say why it cannot open or read a file, so this asks the file system for the reason. */
 export function explainSqlite(error: unknown, path: string): string {
 	const obstacle = [path, `${path}-wal`, `${path}-shm`].map((file) => obstacleAt(file)).find((found) => found !== undefined);
 	if (obstacle !== undefined) return obstacle;

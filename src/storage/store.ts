@@ -1,4 +1,4 @@
-// The SQL statements that write the node's database and read its batches; schema.ts has the tables. Synchronous, and called by database-thread.ts.
+// The SQL statements that write the node's database and read its batches; schema.ts has the tables. Synchronous; the daemon uses it through database-thread.ts.
 // A journal is the append-only log of one key: a chain of signed batches of results (records), numbered by `seq` from 1. Each batch is a row of the table
 // "pages". It is stored as the exact text that was signed, with a checksum, because SQLite does not notice a flipped bit in a text.
 import type { DatabaseSync } from "node:sqlite";
@@ -207,7 +207,7 @@ export function checksum({ text, sig }: SignedText): string {
 	return hashText(text + sig);
 }
 
-/** Whether this is the text of the batch with this key and number. */
+/** Whether the text begins like that of the batch with this key and number. */
 export function isBatchOf(text: string, key: string, seq: number): boolean {
 	return text.startsWith(`["gimps-node page","${key}",${seq},`);
 }

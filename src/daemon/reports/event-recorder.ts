@@ -12,7 +12,7 @@ import { LOG_LINES, type LogName, shortKey } from "./log-lines.ts";
 import { increment, MessageLog } from "./message-log.ts";
 import { SearchRate } from "./search-rate.ts";
 
-/** For each kind of log line that peers can cause. Further lines are only counted. */
+/** For each kind of log line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
 /** A host with the wrong network key gets a warning at this interval, because it may be one of the operator's own machines, set up wrongly. */
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
@@ -36,7 +36,7 @@ export class EventRecorder {
 		this.#now = now;
 	}
 
-	/** `at` is the time on the daemon's clock at which the driver began to perform the output. */
+	/** `at` is a time on the daemon's clock from shortly before the output was performed. */
 	performed(output: Output, at: number): void {
 		const { messageLog } = this;
 		switch (output.type) {
@@ -145,7 +145,7 @@ function summarize(message: AnyMessage): MessageSummary {
 }
 
 /**
- * Summarizes a message of the shared search (docs/EXTENSIONS.md); undefined for the base protocol. Programs may match these texts, so they keep two older
+ * Summarizes a message of the extensions (docs/EXTENSIONS.md); undefined for the base protocol. Programs may match these texts, so they keep two older
  * words: a "cell" is a block of exponents, and a "page" a signed batch of results.
  */
 function aboutOf(message: AnyMessage): string | undefined {
@@ -179,7 +179,6 @@ function aboutOf(message: AnyMessage): string | undefined {
 	}
 }
 
-/** Describes the first item of a list, and counts the others. */
 function describeList<Item>(items: readonly Item[], describe: (item: Item) => string): string {
 	if (items[0] === undefined) return "nothing";
 	return items.length > 1 ? `${describe(items[0])}, and ${items.length - 1} more` : describe(items[0]);

@@ -33,7 +33,7 @@ function withLevel<Lines extends Rows>(level: LogLine["level"], lines: Lines): R
 }
 
 export const LOG_LINES = {
-	// Every message, dial and claim
+	// Details, such as single messages
 	...withLevel("debug", {
 		"message-received": {
 			sentence: (fact) => `received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,

@@ -1,4 +1,4 @@
-// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal. Levels: debug for every message and connection attempt,
+// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal. Levels: debug for details such as single messages,
 // info for changes of the node's state, warn for violations by peers and what the operator should know, error for failures of this node.
 import { fstatSync } from "node:fs";
 import { isatty } from "node:tty";

@@ -22,7 +22,7 @@ export class MessageLog {
 	readonly #latest: LogEntry[] = [];
 	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
-	/** The two parts of lastEntryId. */
+	/** The two parts of lastEntryId: a text that differs with each start of the node, and the number of entries since then. */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
 	readonly #listeners = new Set<(entry: LogEntry) => void>();
@@ -61,7 +61,6 @@ export class MessageLog {
 		else this.acceptedPrimes[index] = { ...discovery, timestamp: this.acceptedPrimes[index]!.timestamp };
 	}
 
-	/** A test of this node has confirmed another node's prime. */
 	confirmed(confirmation: Confirmation): void {
 		const { exponent, finder, timestamp } = confirmation;
 		this.#finds.add(SELF, { exponent, finder, agreed: timestamp, tested: true });

@@ -33,12 +33,13 @@ export function createView(config: NodeConfig, daemon: DaemonNode, identity: Ide
 			awake: node.base.awake,
 			biggest_prime_digits: mersenneDigits(node.base.primes.largest.exponent),
 			started: unixSeconds(startedAt),
-			reset: messageLog.resetAt,
+			reset: messageLog.resetAt, // The time of the last POST /reset.
 			links: [...node.links.values()].filter((link) => link.peer !== null).map(linkState),
 			search: {
 				...readSearch(),
 				workers,
 				above: searchedAbove(core),
+				// When the pause ends.
 				next_look: isPausing() ? unixSeconds(node.base.routines.at("generate")) : null,
 				testing: tests.running().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
 				tests_done: tests.testsDone,
@@ -50,7 +51,7 @@ export function createView(config: NodeConfig, daemon: DaemonNode, identity: Ide
 			discoveries: messageLog.acceptedPrimes,
 			confirmations: messageLog.confirmedPrimes,
 			stale_after: config["stale-after"] / 1_000,
-			acquaintances: messageLog.peers.list,
+			acquaintances: messageLog.peers.list, // Statistics about present and former peers.
 		}),
 		finds: (after) => messageLog.finds(after),
 		messageLog: () => messageLog.entries,
@@ -102,7 +103,7 @@ export function mersenneDigits(exponent: number): number {
 export function createControl({ core, driver }: DaemonNode): NodeControl {
 	return {
 		rumour: (hops) => {
-			// If the core sends the test broadcast, it uses up this message id.
+			// A "rumour" is a test broadcast. If the core sends it, it uses up this message id.
 			const { messageId } = core.node.base;
 			driver.feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
 			return core.node.base.messageId === messageId ? null : messageId;

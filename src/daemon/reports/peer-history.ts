@@ -1,4 +1,4 @@
-// Statistics for each node that this node has talked to: messages exchanged, when it was last seen, and its protocol violations ("faults").
+// Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it was last seen, and its protocol violations ("faults").
 // message-log.ts passes each log entry here, and GET /state reports the result as "acquaintances".
 import type { Acquaintance, LogEntry } from "../../http/contract.ts";
 
@@ -22,7 +22,7 @@ export class PeerHistory {
 		} else record.messages_sent++;
 	}
 
-	/** `at` is null if the peer has returned. Ignored for nodes that never exchanged a message with this one. */
+	/** `at` is null if the peer has returned. Ignored for nodes of which there is no record. */
 	setEvicted(peer: number, at: number | null): void {
 		const record = this.#peers.get(peer);
 		if (record !== undefined) record.evicted = at;

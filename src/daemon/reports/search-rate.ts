@@ -12,7 +12,7 @@ export const SAMPLE_INTERVAL_MS = 5_000;
 const OWN_WINDOW_MS = 60_000;
 /** Longer than the time between two batches of any node that is fast enough to matter. */
 const MAX_OTHERS_WINDOW_MS = 300_000;
-/** In a young network the window starts at the oldest batch, but it is never shorter than this. */
+/** The window starts at the oldest batch that is still counted, but it is never shorter than this. */
 const MIN_OTHERS_WINDOW_MS = 60_000;
 /** Enough for one batch a second from about thirty nodes. In a larger network the estimate is too low. */
 const MAX_BATCHES = 10_000;

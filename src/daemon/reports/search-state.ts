@@ -1,4 +1,4 @@
-// Computes the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
+// Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
 // http/contract.ts describes each field. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
 // reserve blocks by announcing a lease. Inside the core a key is represented by a small number; OWN is that of this node.
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
@@ -19,6 +19,7 @@ const STANDING_ORDER: readonly Standing[] = ["own", "forked", "wrong", "stranger
 
 interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
 	readonly searchRate: SearchRate;
+	/** The imported lists of GIMPS results. Their counts are reported as `listed`. */
 	readonly lists: Pick<DaemonNode["lists"], "counts">;
 	readonly key: string;
 	/** Bounds of the search range, inclusive. */
@@ -59,9 +60,9 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 
 /** A node that searches alone has no leases, and knows no keys except its own. */
 function soloState({ core, from, key }: SearchReportOptions): Partial<SearchState> {
-	const above = Math.max(core.alone?.above ?? core.node.base.primes.largest.exponent, from - 1);
+	const searchedUpTo = Math.max(core.alone?.above ?? core.node.base.primes.largest.exponent, from - 1);
 	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
-	return { mode: "alone", frontier: core.alone?.isDone === true ? null : above + 1, standing };
+	return { mode: "alone", frontier: core.alone?.isDone === true ? null : searchedUpTo + 1, standing };
 }
 
 function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): Partial<SearchState> {
@@ -73,11 +74,12 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 	const otherLeases = scheduler.leases.held().sort((a, b) => a.blocks[0]! - b.blocks[0]!);
 	const leases = ownLease.blocks.length === 0 ? otherLeases : [ownLease, ...otherLeases];
 	const leasedBlocks = leases.flatMap((lease) => lease.blocks);
-	const listedLeases = leases.slice(0, MAX_LEASES);
+	const shownLeases = leases.slice(0, MAX_LEASES);
 
+	// The strip is the page's bar chart: the search range divided into columns, each with the number of its exponents in each state.
 	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...leasedBlocks.filter((block) => to === null || block <= to));
 	const layout = stripBounds({ from, to, frontier, highest });
-	const blocksByLease = listedLeases.map((lease) => lease.blocks);
+	const blocksByLease = shownLeases.map((lease) => lease.blocks);
 	const strip = stripState(layout, knowledge.states.strip(layout.bounds), blocksByLease);
 	return {
 		mode: "shared",
@@ -97,7 +99,7 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 		journals: journals.table.all().length,
 		records: knowledge.size.records,
 		strip,
-		leases: listedLeases.map((lease) => ({
+		leases: shownLeases.map((lease) => ({
 			key: shortKey(journals.table.get(lease.key).key),
 			cells: lease.blocks.length,
 			from: lease.blocks[0]!,
@@ -110,7 +112,7 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 	};
 }
 
-/** Covers every key that has published results, was rejected, or holds a lease. All of them are counted, but only the first are listed. */
+/** `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` describes our own key and the first of those. */
 function keyStates(search: SharedSearch): Pick<SearchState, "standing" | "keys"> {
 	const { journals, evidence, scheduler } = search;
 	const publishers = journals.table.all().map(({ number }) => number);

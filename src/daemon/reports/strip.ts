@@ -1,12 +1,12 @@
-// The page draws the search range as a strip of about 120 columns, each of which shows how many of its exponents are factored, tested, still open, and
+// The page draws the search range as a strip of up to 120 columns, each of which shows how many of its exponents are factored, tested, still open, and
 // so on. This file chooses the bounds of the columns, and builds the field `search.strip` of GET /state.
 import type { StripState } from "../../http/contract.ts";
 import type { Column } from "../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
-/** The strip extends 5 % beyond the highest exponent of which something is known. */
+/** The strip extends at least 5 % beyond the highest exponent of which something is known, unless the search range ends before that. */
 const HEADROOM = 1.05;
-/** If the strip ends more than this factor above the frontier, its scale is logarithmic. A linear one would squeeze the finished part into a few columns. */
+/** The scale is logarithmic if the strip ends more than this factor above the frontier and LOG_SCALE_START. Otherwise the finished part would be tiny. */
 const MAX_LINEAR_RATIO = 10;
 /** On the logarithmic scale all exponents below this share the first column, since a search soon passes them. */
 const LOG_SCALE_START = 1_024;
