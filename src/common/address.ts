@@ -1,5 +1,5 @@
 // Parses, formats and classifies network addresses: PORT (on this machine), HOST:PORT or [IPV6]:PORT.
-// Every host has exactly one canonical form, so that a ban or a limit cannot be evaded by another spelling. No name is looked up in DNS.
+// Hosts are converted to a canonical form, so that a ban or a limit cannot be evaded by another spelling. No name is looked up in DNS.
 
 export interface Address {
 	/** In the canonical form that parseHost() returns, without brackets. */
@@ -9,15 +9,22 @@ export interface Address {
 
 export const LOOPBACK = "127.0.0.1";
 
+const HOST_AND_PORT = /^(?:([^:[\]]+|\[[^[\]]+\]):)?([0-9]{1,5})$/;
+const IPV6_AND_SCOPE = /^([0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)(%[A-Za-z0-9._-]{1,15})?$/;
+const NAME_OR_IPV4 = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/;
+const PRIVATE_IPV4 = /^(10|192\.168|172\.(1[6-9]|2\d|3[01])|169\.254|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.[\d.]+$/;
+const PRIVATE_IPV6 = /^f[cd]/;
+const LINK_OR_SITE_LOCAL_IPV6 = /^fe[89a-f]/;
+const IPV6_EMBEDDING_IPV4 = /^(64:ff9b:|2002:|::(?!1$))/;
+
 /** Parses "5001", "node1:5001", "10.0.0.7:5001" or "[::1]:5001". Returns undefined for any other text. */
 export function parseAddress(text: string): Address | undefined {
-	const match = /^(?:([^:[\]]+|\[[^[\]]+\]):)?([0-9]{1,5})$/.exec(text);
+	const match = HOST_AND_PORT.exec(text);
 	const host = parseHost(match?.[1] ?? LOOPBACK);
 	const port = Number(match?.[2]);
 	return host !== undefined && port >= 1 && port <= 65_535 ? { host, port } : undefined;
 }
 
-/** Writes an address as text. Equal addresses have equal texts. */
 export function formatAddress({ host, port }: Address): string {
 	return isIpv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
@@ -27,7 +34,7 @@ export function addressOfKey(key: string): string {
 	return `dht:${key}`;
 }
 
-/** The key in an address of the DHT; undefined for any other address. A key has 43 characters, so a host named "dht" with a port does not match. */
+/** The key in an address of the DHT; undefined for any other address. The length check excludes a host named "dht" with a port, which is far shorter. */
 export function keyOfAddress(address: string): string | undefined {
 	return address.startsWith("dht:") && address.length > 40 ? address.slice(4) : undefined;
 }
@@ -37,13 +44,13 @@ export function keyOfAddress(address: string): string | undefined {
  * For example 127.1, 2130706433, 0x7f.1 and ::ffff:127.0.0.1 (as dual-stack sockets report it) all become 127.0.0.1.
  */
 export function parseHost(text: string): string | undefined {
-	const bare = /^\[(.+:.*)\]$/.exec(text)?.[1] ?? text;
-	const [, ipv6, scope = ""] = /^([0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)(%[A-Za-z0-9._-]{1,15})?$/.exec(bare) ?? [];
+	const bare = /^\[(.+:.*)\]$/.exec(text)?.[1] ?? text; // Without the brackets.
+	const [, ipv6, scope = ""] = IPV6_AND_SCOPE.exec(bare) ?? [];
 	if (ipv6 !== undefined) {
 		const canonical = URL.parse(`http://[${ipv6}]/`)?.hostname.slice(1, -1);
 		return canonical === undefined ? undefined : (mappedIpv4(canonical) ?? `${canonical}${scope}`);
 	}
-	return /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/.test(bare) ? URL.parse(`http://${bare}/`)?.hostname : undefined;
+	return NAME_OR_IPV4.test(bare) ? URL.parse(`http://${bare}/`)?.hostname : undefined;
 }
 
 // The functions below expect hosts in the canonical form that parseHost() returns.
@@ -61,7 +68,7 @@ function isForbidden(host: string): boolean {
 	const [, first, second] = /^(\d{1,3})\.(\d+)\.\d+\.\d+$/.exec(host) ?? [];
 	if (first !== undefined) return Number(first) === 0 || Number(first) >= 224 || (Number(first) === 169 && Number(second) === 254);
 	if (!isIpv6(host)) return false;
-	return host === "::" || host.startsWith("ff") || isLinkLocal(host) || host.includes("%") || /^(64:ff9b:|2002:|::(?!1$))/.test(host);
+	return host === "::" || host.startsWith("ff") || isLinkLocal(host) || host.includes("%") || IPV6_EMBEDDING_IPV4.test(host);
 }
 
 /** From where an address can be reached: this machine, a private network, or the internet. */
@@ -69,12 +76,10 @@ export type Reach = "loopback" | "private" | "public";
 
 const NEAREST_FIRST: readonly Reach[] = ["loopback", "private", "public"];
 
-/** Names other than localhost count as public, because their address is unknown until they are resolved. */
+/** Names other than localhost and *.localhost count as public, because their address is unknown until they are resolved. */
 export function reachOf(host: string): Reach {
 	if (isLoopback(host)) return "loopback";
-	const isPrivate = isIpv6(host)
-		? /^f[cd]/.test(host) || /^fe[89a-f]/.test(host)
-		: /^(10|192\.168|172\.(1[6-9]|2\d|3[01])|169\.254|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.[\d.]+$/.test(host);
+	const isPrivate = isIpv6(host) ? PRIVATE_IPV6.test(host) || LINK_OR_SITE_LOCAL_IPV6.test(host) : PRIVATE_IPV4.test(host);
 	return isPrivate ? "private" : "public";
 }
 
@@ -92,12 +97,9 @@ export function isName(host: string): boolean {
 	return !isIpv6(host) && !/^\d+\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/**
- * Returns the unit by which limits count the connections of one machine: an IPv4 address, or the /64 network of a public IPv6 address, since
- * one customer can use all addresses of a /64. Machines on a private or link-local network share a /64, so there each address counts separately.
- */
+/** What limits count as one machine: the host itself, or for a public IPv6 address its /64 network, since one customer can use all addresses of a /64. */
 export function sourceOf(host: string): string {
-	if (!isIpv6(host) || /^f[cd]/.test(host) || isLinkLocal(host)) return host;
+	if (!isIpv6(host) || PRIVATE_IPV6.test(host) || isLinkLocal(host)) return host;
 	const unscoped = host.split("%", 1)[0]!;
 	// "::" stands for the groups of zeros between the head and the tail.
 	const [head = [], tail = []] = unscoped.split("::").map((part) => part.match(/[^:]+/g) ?? []);
@@ -105,7 +107,7 @@ export function sourceOf(host: string): string {
 	return `${[...head, ...zeros, ...tail].slice(0, 4).join(":")}::/64`;
 }
 
-/** Returns the network that probably belongs to one owner: the /24 of an IPv4 address, the /48 of an IPv6 address. */
+/** Returns the network that probably belongs to one owner: the /24 of an IPv4 address, the /48 of a public IPv6 address, and otherwise the host itself. */
 export function networkOf(host: string): string {
 	if (!isIpv6(host)) return isName(host) ? host : host.replace(/\d+$/, "0/24");
 	const source = sourceOf(host);

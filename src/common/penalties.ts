@@ -4,12 +4,12 @@
 
 /** The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is closed, and usually the host is banned. */
 export const HOST_PENALTIES = {
-	"line-too-long": 50, // No correct program sends a line without an end.
+	"line-too-long": 50, // No correct program sends a line this long.
 	"invalid-utf8": 50, // JSON is always valid UTF-8.
 	"too-deep": 50, // No message is nested this deeply, so this is meant to exhaust the parser.
 	"not-json": 20, // The program is broken or speaks another protocol; a few lines are tolerated.
 	"not-an-object": 20, // The same as not-json.
-	"bad-proof": 20, // The node claims a key but cannot sign with it.
+	"bad-proof": 20, // The signature by which the peer should prove its key (its PROOF message) is invalid.
 	"bad-signature": 20, // A peer with a key of its own checks all signatures before it forwards them.
 	"wrong-forwarder": 20, // All messages on a link must come from the same node.
 	"bad-field": 10, // The peer may run another version.
@@ -19,9 +19,9 @@ export const HOST_PENALTIES = {
 	"relayed-false-claim": 0, // The peer only forwarded the claim, and need not test it.
 } as const;
 
-/** False statements that a key signed. The key is never trusted again. The peer that forwarded the statement is not penalised. */
+/** The violations of a key: false statements that it signed. The key is never trusted again. The peer that forwarded the statement is not penalised. */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.
-	| "false-residue" // Two independent tests agree on a different result: both by this node, or one by this node and one by a trusted key.
-	| "false-proof" // The signed proof of the test is invalid.
+	| "false-residue" // The result of a test contradicts a factor, or a result that this node has computed or checked and that is confirmed.
+	| "false-proof" // The proof file that the key published for a test does not confirm its result.
 	| "two-histories"; // The key signed two different batches of results with the same number.

@@ -1,5 +1,4 @@
 // Smooths the remaining time that is shown to users. Each estimate predicts an end time, and the result is based on an exponential moving average of those.
-// Pure: the time is an argument.
 
 const MAX_AVERAGING_SECONDS = 60;
 

@@ -1,6 +1,6 @@
-// The first two checks of an inbound connection, before it gets a slot (connection-slots.ts). ConnectionGate refuses banned hosts and those that connect too
+// Two defences against floods of inbound connections, besides the slots of connection-slots.ts. ConnectionGate refuses banned hosts and those that connect too
 // often. PendingConnections limits how many connections may be open without having sent anything valid.
-// Hosts are counted by "source" (an IPv4 address or an IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses does not evade a limit.
+// Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses does not evade a limit.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
@@ -47,7 +47,7 @@ export function isExempt(host: string, limits: TransportLimits): boolean {
 }
 
 /**
- * Connections that have not sent anything valid yet. When there are too many, it evicts the oldest connection of the busiest source in the busiest network.
+ * Connections that have not sent anything valid yet. When there are too many, it drops the oldest connection of the busiest source in the busiest network.
  * So a flood of connections displaces its own members, and a lone peer still has time to send its first message.
  */
 export class PendingConnections<Item> {

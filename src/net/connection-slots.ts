@@ -1,8 +1,8 @@
-// The transport has a limited number of slots for inbound links. When another node connects and no slot is free, this file decides which link is evicted
-// for it, or refuses it. The aim is that an attacker cannot push out the honest peers. The rules resemble Bitcoin Core's eviction of inbound peers:
-// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit, and the one with the most links loses a link first.
-// - A new link has a few seconds to send its first message. Links that are still silent after that are evicted first.
-// - Some links are protected: the most recently useful, the fastest, the first of each network, and about half of the rest, the older ones.
+// The transport has a limited number of slots for inbound links. When another node connects and no slot is free, this file decides which link is closed
+// ("evicted") for it, or refuses it. The aim is that an attacker cannot push out the honest peers. The rules resemble those of Bitcoin Core:
+// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. The network with the most links loses one first.
+// - A new link has a few seconds to send its first message. Within a network, links that are still "silent" after that are evicted first.
+// - Some links are protected: the most recently useful, the fastest, and about half of the rest, preferring the oldest of each network.
 import { networkOf, sourceOf } from "../common/address.ts";
 import type { Credit } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";

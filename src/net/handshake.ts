@@ -1,4 +1,4 @@
-// The handshake of a private network: before any line is read, both ends of a connection prove that they have the network key, a shared secret.
+// The handshake of a private network: before any line is read, both ends of a TCP or DHT connection prove that they have the network key, a shared secret.
 // Over TCP this is TLS 1.3 with the network key as pre-shared key (RFC 8446) and an ephemeral key exchange, so that a key that leaks later does not decrypt
 // earlier traffic. Connections over the DHT are already encrypted, so there each end only sends an HMAC as its proof.
 import { createHmac, timingSafeEqual } from "node:crypto";

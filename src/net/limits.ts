@@ -1,14 +1,14 @@
 // The limits of the transport, with the reason for each value. Together they bound what unknown peers can cost: 128 links (open connections) with up to
 // 1 MiB of queued data each, but no more than 64 MiB in total.
 
-/** The maximum number of connections, inbound and outbound, including those that are still being set up. */
+/** The maximum number of links, inbound and outbound, including dials that are under way. */
 export const MAX_LINKS = 128;
 
 /** Limits that can be overridden when a transport is created. */
 export const DEFAULT_LIMITS = {
-	/** The longest line, without its `\n`: 400 times the size of a PRIME message, and still parsed in under a millisecond. */
+	/** The longest line, without its `\n`: about 400 times the size of a PRIME message, and still parsed in under a millisecond. */
 	lineLimitBytes: 64 * 1024,
-	/** The longest line from a peer that has not sent a valid message yet. A message of the base protocol needs 200 bytes. */
+	/** The longest line from a peer that has not sent a valid message yet. A message of the base protocol needs about 200 bytes. */
 	untrustedLineLimitBytes: 4 * 1024,
 	/** The send queue of one link, including QUEUED_LINE_OVERHEAD_BYTES: enough for a peer that stalls for a few seconds. */
 	linkQueueLimitBytes: 1024 * 1024,
@@ -51,7 +51,7 @@ export const FIRST_MESSAGE_GRACE_MS = 3_000;
 /** Addresses whose rate of new connections is remembered: far more than can connect within a second. */
 export const MAX_RATE_LIMITED_SOURCES = 1024;
 
-/** The size of one write: large enough to be fast, and small enough to notice a stalled peer. */
+/** The most that one write holds, unless a single line is longer: large enough to be fast, and small enough to notice a stalled peer. */
 export const WRITE_BATCH_BYTES = 16 * 1024;
 
 /** The high-water mark of sockets. Node then reads only one chunk ahead while a link waits for its turn, and the rest stays in the kernel. */

@@ -32,7 +32,7 @@ export class Link implements Reader {
 	#discardedBytes = 0;
 	/** Everything that the peer sent, if it never sent a newline. Set when the link closes. */
 	rest = "";
-	// These three are for the read scheduler.
+	// For the read scheduler: see its interface Reader.
 	bytesRead = 0;
 	virtualTimeMs = 0;
 	heavyUntilMs = 0;

@@ -39,7 +39,7 @@ const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /** The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by byte is read less often, and its bytes accumulate. */
 const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };
 const MIN_MESSAGE_BYTES = 64;
-/** Twice what the most expensive line takes. If a line takes longer, the time went to garbage collection or another process, and the link is not charged. */
+/** Twice what the most expensive line takes. If a line takes longer, the excess went to garbage collection or another process, and is not charged. */
 const MAX_LINE_MS = 0.5;
 
 /** A link, as the scheduler sees it. The two times belong to the scheduler, and start at 0. */

@@ -17,7 +17,7 @@ export interface ConnectorDependencies {
 	readonly gate: ConnectionGate;
 	/** A connection is ready. If there is no slot for a link, its stream is destroyed. */
 	connected(connection: Connection): void;
-	/** A connection was refused because of a limit, a ban or the network key. host is empty if the operating system could not accept the connection. */
+	/** A connection was refused because of a limit, a ban or a failed handshake. host is empty if the operating system could not accept the connection. */
 	refused(host: string, reason: string): void;
 	dialFailed(address: string, reason: string): void;
 }
@@ -30,7 +30,7 @@ export class Tcp {
 	readonly #dependencies: ConnectorDependencies;
 	/** Outbound sockets that are still connecting or in their handshake. */
 	readonly #dials = new Set<Socket>();
-	/** Inbound sockets that are still in their handshake. */
+	/** Inbound sockets that are still in their handshake. If there are too many, a new one displaces one of them. */
 	readonly #handshakes: PendingConnections<Socket>;
 	#server: Server | undefined;
 
@@ -59,16 +59,13 @@ export class Tcp {
 		return { host: bound.address, port: bound.port };
 	}
 
-	/**
-	 * learnedFrom: where the peer that supplied the address is (this machine, a private network or the internet), or null if no restriction applies. A host
-	 * name must not resolve to anything closer than that peer, or a remote peer could make this node connect to local services.
-	 * refusal: if set, the dial fails with this reason without connecting.
-	 */
+	/** learnedFrom: where the peer that supplied the address is; null if no peer did. refusal: if set, the dial fails with this reason without connecting. */
 	async dial(address: string, learnedFrom: Reach | null, refusal: string | undefined): Promise<void> {
 		// The socket may emit an error even after destroy().
 		const socket = new Socket(SOCKET_OPTIONS).on("error", () => {});
 		this.#dials.add(socket);
 		const target = parseAddress(address);
+		// A peer's host name must not resolve to anything nearer than that peer, or a peer on the internet could make this node connect to local services.
 		if (target === undefined || refusal !== undefined) socket.destroy(new Error(refusal ?? "not an address"));
 		else if (learnedFrom === null) socket.connect(target);
 		else socket.connect({ ...target, autoSelectFamily: true, lookup: filteredLookup(learnedFrom) });
@@ -100,7 +97,8 @@ export class Tcp {
 		const address = formatAddress({ host, port });
 		if (this.#dependencies.networkKey === undefined) return this.#onConnected(socket, "accepted", address);
 		const securing = this.#establish(socket, "accepted");
-		this.#handshakes.enter(socket, host)?.destroy(new Error("silent while others wait"));
+		const displaced = this.#handshakes.enter(socket, host);
+		displaced?.destroy(new Error("silent while others wait"));
 		const outcome = await securing;
 		this.#handshakes.leave(socket);
 		if (typeof outcome === "string") this.#dependencies.refused(host, outcome);
@@ -123,6 +121,7 @@ export class Tcp {
 		}
 	}
 
+	/** binding: with TLS, a secret that only the two ends know, which ties a proof of identity to this connection. */
 	#onConnected(stream: Socket, direction: Direction, address: string): void {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
 		this.#dependencies.connected({ stream, direction, address, host, binding: bindingOf(stream) });

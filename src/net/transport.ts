@@ -19,7 +19,7 @@ import { ReadScheduler } from "./read-scheduler.ts";
 /** Port 0 means any free port. */
 interface TransportOptions extends Address {
 	readonly limits?: Partial<TransportLimits>;
-	/** The key of a private network: all traffic is encrypted, and a peer without the key is refused before a line is read. */
+	/** The key of a private network: over TCP and the DHT, traffic is encrypted, and a peer without the key is refused before a line is read. */
 	readonly networkKey?: NetworkKey | undefined;
 	/** Options for finding and reaching nodes through the DHT (distributed hash table); undefined: do not use it. */
 	readonly swarm?: SwarmOptions | undefined;
@@ -31,7 +31,7 @@ interface TransportEvents extends Pick<ConnectorDependencies, "dialFailed" | "re
 	line(link: number, line: string): void;
 	/** "line-too-long" ends the link; after "invalid-utf8" the next line follows. */
 	fault(link: number, code: ByteFault): void;
-	/** Called before closed() if the peer sent only this, without a newline. */
+	/** Called before closed() if the peer sent some text but never a newline. rest is that text. */
 	unfinished?(info: LinkInfo, rest: string): void;
 	/** Called exactly once for every opened link. */
 	closed(link: number, reason: string): void;
@@ -112,13 +112,13 @@ export class Transport {
 		this.#links.get(link)?.sendQueue.onceDrained(callback);
 	}
 
-	/** The peer has sent a valid message: from now on long lines are allowed, and the link no longer counts as silent. */
+	/** The peer has sent a valid message: from now on long lines are allowed, and the link is no longer among the first to be closed for lack of room. */
 	trust(link: number): void {
 		this.#links.get(link)?.allowLongLines();
 		this.#slots.onFirstValidMessage(link);
 	}
 
-	/** Records a reason to protect the link from eviction. */
+	/** Records a reason to keep the link when another must be closed to make room. */
 	credit(link: number, credit: Credit): void {
 		this.#slots.credit(link, credit, performance.now());
 	}

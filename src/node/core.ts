@@ -34,7 +34,7 @@ export class Core {
 		return this.node.base.awake ? Math.min(this.node.timerAt(), this.shared?.timerAt() ?? Infinity) : Infinity;
 	}
 
-	/** Whether every exponent of the search range has a result, and the peers have received this node's results. */
+	/** Whether the search range is finished and the node may exit. In a shared search it first waits a while for its peers to receive its results. */
 	get isDone(): boolean {
 		return this.shared?.isDone ?? this.alone?.isDone ?? false;
 	}

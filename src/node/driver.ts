@@ -4,7 +4,7 @@
 //
 // What differs between these environments is passed in: the clock, and one function for each type of output.
 // The driver also enforces write-ahead order. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
-// so peers never learn anything that a crash could make this node forget.
+// so that peers do not learn of a result that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
 import type { SearchChange } from "../search/shared/events.ts";
@@ -27,7 +27,7 @@ interface Storage extends Handlers<Extract<Output, { readonly type: "read-batche
 	write(records: Records, isDurable: boolean, done: Done): void;
 }
 
-/** Records of the protocol and of the search. */
+/** What one write stores: accepted primes from the protocol, or changes from the search. */
 export interface Records extends SearchChange {
 	readonly primes?: readonly AcceptedPrime[];
 }
@@ -46,7 +46,7 @@ export interface DriverDependencies {
 	readonly connections: Handlers<ConnectionOutput>;
 	/** Without storage nothing is stored, and messages need not wait. */
 	readonly storage?: Storage;
-	/** These three are optional: an output without a handler is ignored. */
+	/** An output without a handler is ignored. */
 	readonly signatures?: Handlers<SignatureOutput>;
 	readonly engine?: Handlers<EngineOutput>;
 	readonly proofs?: Handlers<ProofOutput>;
@@ -101,7 +101,7 @@ export class Driver {
 	#perform(output: Output, now: number): void {
 		if (output.type === "send")
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
-		if (output.type === "record") this.#store({ primes: [output] }, true);
+		if (output.type === "record") this.#store({ primes: [output] }, /* isDurable */ true);
 		else if (output.type === "store") this.#store(output.change, output.isDurable);
 		else this.#handlers[output.type]?.(output);
 		this.#dependencies.observer.performed(output, now);
@@ -113,7 +113,7 @@ export class Driver {
 		this.#dependencies.observer.performed(output, now);
 	}
 
-	/** Waits until every earlier record is stored. Messages beyond the limit are dropped, and their number is reported. */
+	/** Sends once all earlier writes have finished. Messages beyond the limit of the queue are dropped, and their number is reported. */
 	#sendAfterRecords(output: Send): void {
 		if (this.#queue.length === 0) this.#send(output, this.#dependencies.clock.now());
 		else if (this.#queue.length < MAX_QUEUE_LENGTH) this.#queue.push(output);

@@ -25,7 +25,7 @@ export type Input =
 	// Connections
 	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
 	| Only<SharedInput, "drained">
-	// Storage, proof files and imported lists
+	// Storage, proof files, and imported lists of known factors
 	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "factors-listed">
 	// Signatures
 	| Only<NodeInput, "verified">

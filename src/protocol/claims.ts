@@ -2,7 +2,7 @@
 // reports the result with decide(). Each claim remembers who announced it, so that the finder is known once the prime is verified.
 //
 // The list of known Mersenne primes is complete up to the exponent below which GIMPS has tested everything twice, so a claim in that range is refuted at once
-// unless it is on the list. That leaves some 30 true primes to test, however many claims a peer sends.
+// unless it is on the list. Other claims are tested if that is quick. If it is not, they are accepted if they are on the list, and otherwise stay "unverified".
 import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../search/exponents.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";
@@ -68,8 +68,8 @@ export class Claims {
 		return { exponent: smallest, verdict: null };
 	}
 
-	/** Removes and returns the claim for this exponent, if any. A claim with the verdict "unverified" stays, to be shown to users. */
-	decide(exponent: number, verdict: Verdict = "prime"): Pick<Claim, "message" | "first"> | undefined {
+	/** Returns the claim for this exponent, if any, and removes it. Only with the verdict "unverified" does it stay, to be shown to users. */
+	decide(exponent: number, verdict?: Verdict): Pick<Claim, "message" | "first"> | undefined {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
 		if (claim !== undefined && verdict === "unverified") this.#byExponent.set(exponent, { ...claim, state: "unverified" });
@@ -88,7 +88,7 @@ export class Claims {
 			.slice(-MAX_UNVERIFIED_CLAIMS);
 	}
 
-	/** A prime below the largest one that this node has tested would change nothing. */
+	/** A claim is not worth a test if it is verified already, or not above the largest prime that this node has tested. */
 	#isWorthTesting(exponent: number): boolean {
 		const { primes } = this.#dependencies;
 		return exponent > primes.testedUpTo && !primes.isVerified(exponent);
@@ -97,7 +97,8 @@ export class Claims {
 	/** Returns the verdict according to the list of known primes, or null if the exponent should be tested. */
 	#lookUp(exponent: number): Verdict | null {
 		if (exponent <= KNOWN_LIST_COMPLETE_TO && !isKnownMersenne(exponent)) return "composite";
-		if (this.#dependencies.secondsPerCheck(exponent) > 0) return null;
+		const isQuickToTest = this.#dependencies.secondsPerCheck(exponent) > 0; // 0 means that the test would take too long.
+		if (isQuickToTest) return null;
 		return isKnownMersenne(exponent) ? "known" : "unverified";
 	}
 

@@ -35,11 +35,11 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 	base.noteLargest(message);
 }
 
-/** The action "hear": marks the forwarder or the originator as alive. An originator is skipped if it is this node, is forged, or finds the peer list full. */
+/** The action "hear": marks the forwarder or the originator as alive. Skips this node itself, and an indirect originator that is forged or finds no room. */
 function markSeen(peer: number, message: Message, { id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies): void {
 	if (peer === id) return;
 	const isOriginator = message.msg_type === "PRIME" && peer === message.msg_originator;
-	const isLearned = isOriginator && mayBeFromOriginator(message) && base.peers.hasRoomFor(peer, false);
+	const isLearned = isOriginator && mayBeFromOriginator(message) && base.peers.hasRoomFor(peer, /* isDirect */ false);
 	if (isLearned || peer === message.msg_forwarder) toBase({ type: "alive", peer });
 	if (isLearned) perform({ type: "learned", message });
 }

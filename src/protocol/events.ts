@@ -16,7 +16,7 @@ export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	readonly advertise: string | null;
 	/** The addresses of the configured peers, HOST:PORT. */
 	readonly peers: readonly string[];
-	/** How many links the node opens to learned addresses; default: DIALLED_LINKS. */
+	/** The node dials addresses that it learns from peers until it has opened this many TCP links; default: DIALLED_LINKS. */
 	readonly links?: number;
 	/** The minimum and maximum number of links over the DHT; default: DHT_LINKS. */
 	readonly dhtLinks?: { readonly min: number; readonly max: number };
@@ -31,7 +31,7 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */
 	readonly sign: (text: string) => string;
-	/** The user's own function that answers PING, PONG and PRIME. It is pure and never throws. */
+	/** The user's own function that answers PING, PONG and PRIME. It must be pure, and must not throw. */
 	readonly respond?: Respond;
 }
 
@@ -70,7 +70,7 @@ export type NodeInput =
 	| { readonly type: "confirmed"; readonly exponent: number }
 	| Extract<Base.Input, { readonly type: "timer" | "search-ended" | "sleep" | "wake-up" | "reset" }>;
 
-/** A link, and the id of the node at its other end. Until that node has sent its id, this is the dialled port. */
+/** A link, and the id of the node at its other end. Until that node has sent its id, this is a guess, such as the dialled port. */
 export interface Recipient {
 	readonly link: number;
 	readonly peer: number;
@@ -81,15 +81,15 @@ export type NodeOutput =
 	| Extract<Base.Output, { readonly type: "record" | "search" | "stop-search" }>
 	/** A peer claims that 2^exponent - 1 is prime: find out, without waiting for long tests. Answered by "verdict". */
 	| { readonly type: "check"; readonly exponent: number }
-	/** Queue the message on each of the links; ignore links that are closed. Messages on one link keep their order. */
+	/** Queue the message on each of the links; ignore links that are closed. Messages of one type keep their order on a link. */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
 	/** Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the peer that supplied the address is, if one did. */
 	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
-	/** The peer has sent a valid message: allow long lines on the link, and stop counting it as silent. */
+	/** The peer has sent a valid message: allow long lines on the link, and stop waiting for its first message. */
 	| { readonly type: "trust"; readonly link: number }
 	/** Close the link after sending what was queued before; read nothing more. Answered by "closed". */
 	| { readonly type: "close-link"; readonly link: number; readonly reason: string }
-	/** Protect the link from being evicted when there are too many. */
+	/** Records a reason to keep this link when there are too many. */
 	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
 	/** Refuse new connections from this host for forMs. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
@@ -97,7 +97,7 @@ export type NodeOutput =
 	| { readonly type: "message-received"; readonly message: AnyMessage; readonly duplicate: boolean }
 	/** Check an Ed25519 signature. Answered by "verified". */
 	| { readonly type: "verify"; readonly id: number; readonly key: string; readonly text: string; readonly sig: string }
-	/** These three are for the shared search. */
+	/** "linked", "unlinked" and "shared-message" are for the shared search. */
 	| { readonly type: "linked"; readonly partner: Recipient }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Recipient; readonly message: SharedMessage }
@@ -119,7 +119,7 @@ interface NodeEvents extends Base.Events {
 	};
 	readonly "link-closed": { readonly peer: number; readonly reason: string; readonly faults: number };
 	readonly "dial-failed": { readonly address: string; readonly reason: string };
-	/** The first failed dial of a configured peer since it was last connected. */
+	/** The first failure to reach a configured peer since it last answered. */
 	readonly "peer-missed": { readonly address: string; readonly reason: string };
 	readonly "claim-queued": Base.ClaimFacts & { readonly forwarder: number };
 	/** No longer emitted. It remains defined because its log line is part of the public interface. */

@@ -1,5 +1,5 @@
 // The protocol half of a gimps-node (the other half is the search), as a state machine without I/O: handle(now, input) returns the outputs to perform, and
-// events.ts describes both. It wraps the base protocol (PING, PONG and PRIME) in layers, and this file only routes between them:
+// events.ts describes both. It wraps the base protocol (PING, PONG and PRIME) in layers, and this file routes between them:
 //
 //   links/       on the way in: binds each link (connection) to the id of its peer, and applies rate limits and penalties; also chooses whom to dial
 //   keys.ts      on the way in: has the signature of a PRIME verified
@@ -35,7 +35,7 @@ export class Node {
 	/** The base protocol knows peers but not links. While it handles a message, this is the link that gets the replies and any penalty. */
 	#replyLink: PeerLink | null = null;
 	#testBroadcastLimit: TokenBucket | null = null;
-	/** Results of tests and verifications that arrived while the node was asleep (paused by its user). */
+	/** Results of the search and of signature checks that arrived while the node was asleep (paused by its user). */
 	#postponed: NodeInput[] = [];
 	#outputs: NodeOutput[] = NO_OUTPUTS;
 
@@ -182,7 +182,7 @@ export class Node {
 		else this.#outbox.resendSigned(link);
 	}
 
-	/** Welcomes the peer on a new link: sends it the largest prime and introduces the other peers. first: the peer's first message. */
+	/** Welcomes the peer on a new link: sends it the largest prime and introduces the other peers. first: the peer's first message, if known. */
 	#greet(now: number, link: PeerLink, first: AnyMessage | null): void {
 		if (!link.isOpen) return;
 		this.#replyLink = link;
@@ -257,7 +257,7 @@ export class Node {
 		}
 	}
 
-	/** Runs every 30 s. The search may have new evidence of who found the largest prime, so the base protocol compares its signed announcements again. */
+	/** Runs every 30 s by default. The search may have new evidence of who found the largest prime, so its signed announcements are compared again. */
 	#catchUp(now: number): void {
 		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent))
 			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
@@ -325,12 +325,12 @@ export class Node {
 	#onConfirmed(now: number, exponent: number): void {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
-		this.base.primes.markVerified(exponent, true);
+		this.base.primes.markVerified(exponent, /* isTested */ true);
 		this.base.primes.reported.add(exponent);
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));
 	}
 
-	/** Starts a test broadcast with the prime that every node knows from the start, so that it changes nothing. Too many are dropped. */
+	/** Starts a test broadcast with 2^2 - 1, which every node knows from the start, so that it changes nothing. Requests above the rate limit are ignored. */
 	#startTestBroadcast(now: number, ttl: number): void {
 		this.#testBroadcastLimit ??= new TokenBucket(now, TEST_BROADCAST_RATE);
 		if (!this.base.awake || !this.#testBroadcastLimit.take(now)) return;
@@ -346,7 +346,7 @@ export class Node {
 		this.base.handle(-Infinity, { type: "verdict", claim: message ?? substitute, verdict: isTested ? "prime" : "known" });
 	}
 
-	/** Restores the initial state, except for the message counter and the peers' penalty points. */
+	/** Restores the initial state, except for the message counter, the verified exponents and the peers' penalty points. */
 	#reset(now: number): void {
 		this.#postponed = [];
 		this.#toBase(now, { type: "reset" });

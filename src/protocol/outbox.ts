@@ -1,7 +1,7 @@
 // Turns the messages that node.ts wants sent into "send" outputs: it picks the link to each peer, applies the rate limit for forwarding, and adapts the
 // message to what the peer understands.
-// It also introduces peers to each other. In the base protocol a node learns of another only by receiving a PRIME that the other originated, and new primes
-// are rare. So this node stores one PRIME from each peer and replays these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
+// It also introduces peers to each other. In the base protocol a node learns of a distant one only by receiving a PRIME that it originated, and new primes
+// are rare. So this node stores one PRIME from each peer and replays some of these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
 import type { SharedPayload } from "../search/payloads.ts";
 import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";
@@ -31,11 +31,11 @@ export class Outbox {
 	constructor(options: NodeOptions, dependencies: OutboxDependencies) {
 		this.#options = options;
 		this.#dependencies = dependencies;
-		this.#hello = dependencies.base.createPrime(0, 2);
+		this.#hello = dependencies.base.createPrime(/* ttl */ 0, /* exponent */ 2);
 	}
 
 	reset(): void {
-		this.#hello = this.#dependencies.base.createPrime(0, 2);
+		this.#hello = this.#dependencies.base.createPrime(/* ttl */ 0, /* exponent */ 2);
 		this.introductions.clear();
 	}
 
@@ -122,7 +122,7 @@ export class Outbox {
 				if (newPeers.includes(message.msg_originator)) this.#replay(links.linkTo(peer)!, message);
 	}
 
-	/** The introductions of the other connected peers, except those that this peer forwarded itself. */
+	/** Up to MAX_INTRODUCTIONS introductions of the other connected peers, except those that this peer forwarded itself. */
 	#introductionsFor(peer: number): Prime[] {
 		const messages = this.#dependencies.base.peers.linked({ except: [peer] }).flatMap((id) => this.introductions.get(id) ?? []);
 		return messages.filter((message) => message.msg_forwarder !== peer).slice(0, MAX_INTRODUCTIONS);

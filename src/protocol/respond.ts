@@ -36,7 +36,7 @@ export interface State {
 	readonly biggest_prime: number;
 	/** The id of the node that found it. */
 	readonly biggest_prime_sender: number;
-	/** The msg_id of its next message. It increases automatically with each message that the node sends. */
+	/** The msg_id of its next message. It increases automatically with each message that the node creates. */
 	readonly msg_id: number;
 	/** Whether this message was remembered before, by its originator and msg_id, or is the node's own. */
 	readonly hasSeen: (message: Message) => boolean;
@@ -48,9 +48,9 @@ export type Action =
 	| { readonly do: "hear"; readonly peer: number }
 	/** From now on this message counts as seen. */
 	| { readonly do: "remember" }
-	/** Sends a message to peers by their ids. Peers without a connection are skipped. The node's own messages get the next msg_id. */
+	/** Sends a message to peers by their ids. Peers without a connection are skipped. A message that the function has created gets the next msg_id. */
 	| { readonly do: "send"; readonly to: readonly number[]; readonly message: Message }
-	/** Accepts the exponent as the largest prime, found by the sender. The node verifies the prime before this takes effect. */
+	/** Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest prime if no larger one is known. */
 	| { readonly do: "believe"; readonly exponent: number; readonly sender: number };
 
 /** A pure function: the same state and message always give the same actions. */

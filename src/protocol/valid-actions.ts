@@ -1,5 +1,6 @@
 // Validates what a user's respond function returns, for the daemon and for the exercise in the page alike. Guarantees that only complete, well-formed
 // actions are performed, or none at all. The text of each error names the mistake to the author of the function.
+// The actions (respond.ts): "hear" marks a node as alive, "remember" marks the message as seen, "send" sends a message, and "believe" accepts a prime.
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../search/record.ts";
 import { READERS as BASE_READERS } from "./base/messages.ts";
@@ -50,7 +51,7 @@ function parseAction(action: unknown, message: Message): Action {
 			const { exponent, sender } = fields;
 			if (!isPrime) throw new Error(`${formatValue(action)}: only a PRIME announces a prime`);
 			if (!isCount(exponent) || exponent < 2 || !isCount(sender))
-				throw new Error(`${formatValue(action)}: exponent and sender must be numbers`);
+				throw new Error(`${formatValue(action)}: exponent and sender must be whole numbers, from 2 and from 0 up`);
 			return { do: "believe", exponent, sender };
 		}
 		default:

@@ -1,5 +1,5 @@
-// The distributed hash table (DHT) in which nodes find each other over the internet. loadDht() loads the optional package hyperdht, only with --join.
-// openDht() runs a private DHT with its bootstrap nodes and a relay, for a lab without internet access.
+// The distributed hash table (DHT) in which nodes find each other over the internet; messages call this "the swarm". loadDht() loads the optional package
+// hyperdht, for --join and for `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without internet access.
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
@@ -62,7 +62,8 @@ export async function openDht({ package: Dht, host, port }: DhtOptions): Promise
 		nodes.push(node);
 		await node.fullyBootstrapped();
 	}
-	const relay = new Relay(Dht, () => {});
+	// The relay forwards traffic between nodes that cannot reach each other directly.
+	const relay = new Relay(Dht, /* onFirstPair */ () => {});
 	await relay.announce(nodes[0]!);
 	const timer = setInterval(() => void relay.announce(nodes[0]!), RELAY_ANNOUNCE_INTERVAL_MS);
 	return async () => {

@@ -113,7 +113,6 @@ export class Relay {
 		this.#makeRoom(performance.now());
 	}
 
-	/** Drops the oldest client if there is no room for another pair. */
 	#makeRoom(now: number): void {
 		if (this.#clients.size + 2 <= this.#limits.clients || now - this.#evictedAtMs < EVICTION_INTERVAL_MS) return;
 		this.#evictedAtMs = now;

@@ -82,7 +82,7 @@ export class Rendezvous {
 		await this.#server.listen().catch(() => {});
 	}
 
-	/** Renews the announcements, and returns the keys of other nodes with the same topic (a random selection if there are many). Null if the DHT did not answer. */
+	/** Renews the announcements, and returns the keys of other nodes with the same topic (a random sample if there are many). Null if the DHT did not answer. */
 	async search(): Promise<string[] | null> {
 		const dht = this.#dht;
 		if (dht === undefined) return null;

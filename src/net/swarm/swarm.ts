@@ -1,4 +1,4 @@
-// The internet side of the transport (--join). Nodes of the same network find each other in a distributed hash table (DHT), and connect through their
+// The internet side of the transport (--join), the "swarm". Nodes of one network find each other in a distributed hash table (DHT), and connect through their
 // routers by UDP hole punching. This class searches the DHT periodically, reports the addresses that it finds, dials them when asked to, and hands finished
 // connections to transport.ts, which makes them links. rendezvous.ts does the actual DHT calls.
 import { Duplex } from "node:stream";
@@ -32,7 +32,7 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	readonly isQuiet: boolean;
 	/** Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null: never relay. */
 	readonly onRelaying: (() => void) | null;
-	/** Called after each search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
+	/** Called after each answered search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
 	readonly onDhtReachable: (isReachable: boolean) => void;

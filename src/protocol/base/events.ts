@@ -20,7 +20,7 @@ export interface Options {
 export interface Dependencies {
 	/** Returns a number from 0 up to, but not including, 1. */
 	readonly random: () => number;
-	/** The quick check: whether 2^exponent - 1 is obviously composite, in well under a millisecond. */
+	/** The quick check: whether 2^exponent - 1 is obviously composite. It takes about a millisecond at most. */
 	readonly refutes: (exponent: number) => boolean;
 	readonly rules: Rules;
 }
@@ -55,7 +55,7 @@ export interface AcceptedPrime {
 	readonly isTested: boolean;
 }
 
-/** prime, composite: tested. known: too large for a test, but in the list of known Mersenne primes. unverified: neither. */
+/** prime: tested. known: not tested, but in the list of known Mersenne primes. composite: refuted by a test or by that list. unverified: undecided. */
 export type Verdict = "prime" | "known" | "composite" | "unverified";
 
 export type Input =
@@ -63,10 +63,10 @@ export type Input =
 	| { readonly type: "start" }
 	/** Due at the time that timerAt() returns. Does nothing if it comes early. */
 	| { readonly type: "timer" }
-	/** The peer sent a message that the base protocol does not know, which shows that it is alive. */
+	/** The peer has shown that it is alive, for example with a message that the base protocol does not know. */
 	| { readonly type: "alive"; readonly peer: number }
 	| { readonly type: "message"; readonly message: Message }
-	/** The peer opened a new link, and its first message follows. It may have restarted, and may count its messages from 0 again. */
+	/** A new link (connection) to the peer has opened, and its first message follows. It may have restarted, and may count its messages from 0 again. */
 	| { readonly type: "connected"; readonly peer: number }
 	/** The first message on a new link has been processed. From now on the node can send to the peer. */
 	| { readonly type: "linked"; readonly peer: number }
@@ -95,7 +95,7 @@ export type Output =
 	| { readonly type: "stop-search" }
 	/** Verify the claim. A "verdict" input returns the result. */
 	| { readonly type: "check"; readonly claim: Prime }
-	/** The originator of the message has become a peer, to which the node may connect. */
+	/** The originator of the message is now on the peer list, and the node may connect to it. */
 	| { readonly type: "learned"; readonly message: Prime }
 	/** The quick check refuted the claim in the message. */
 	| { readonly type: "refuted"; readonly message: Prime }

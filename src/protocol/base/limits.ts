@@ -1,6 +1,6 @@
 // The limits and intervals of the base protocol (docs/PROTOCOL.md), with their reasons. Many are the defaults of command-line options.
 
-/** A node searches every 10 s and pings every 5 s. Every second it evicts the peers that have been silent for more than 10 s. */
+/** By default a node searches every 10 s and pings every 5 s. Every second it evicts the peers that have been silent for more than 10 s. */
 export const GENERATE_INTERVAL_MS = 10_000;
 export const PING_INTERVAL_MS = 5_000;
 export const EVICT_INTERVAL_MS = 1_000;

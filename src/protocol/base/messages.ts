@@ -14,7 +14,6 @@ export interface Envelope {
 	readonly ttl: number;
 }
 
-/** A message of one type with its data. */
 export interface Enveloped<Type extends string, Data> extends Envelope {
 	readonly msg_type: Type;
 	readonly data: Data;

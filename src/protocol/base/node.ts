@@ -73,7 +73,7 @@ export class BaseNode {
 		}
 	}
 
-	// The four routines of the protocol (generate, evict, ping, respond), and a fifth for nodes that the flood does not reach
+	// The four routines of the protocol (generate, evict, ping, respond), and a fifth for nodes that the flood does not reach. Intervals are the defaults.
 
 	#run(now: number, routine: Routine, lateMs: number): void {
 		if (routine === "evict" && lateMs > SUSPENDED_MS) this.#extendDeadline(now, lateMs);
@@ -97,7 +97,7 @@ export class BaseNode {
 		}
 	}
 
-	/** Every 5 s: ping each peer. */
+	/** Every 5 s: ping each connected peer. */
 	#ping(): void {
 		for (const peer of this.peers.linked()) this.#send([peer], this.createMessage("PING", null));
 	}
@@ -113,7 +113,7 @@ export class BaseNode {
 		else if (message.msg_type === "PING") this.#send([message.msg_forwarder], this.createMessage("PONG", null));
 	}
 
-	/** On a new PRIME that passes the quick check: its originator becomes a peer, and it is forwarded to all others while its ttl allows. */
+	/** On a new PRIME that passes the quick check: its originator becomes a peer, and it is forwarded to the other connected peers while its ttl allows. */
 	#gossip(now: number, message: Prime): void {
 		if (!this.#checkClaim(now, message)) return;
 		this.#learnPeer(now, message);
@@ -122,7 +122,7 @@ export class BaseNode {
 		this.#send(others, { ...message, msg_forwarder: this.#options.id, ttl: message.ttl - 1 });
 	}
 
-	/** Notes that the forwarder knows the largest prime, or a larger one that is not verified yet, so that #catchUp() can skip it. */
+	/** Notes a PRIME that is not below the largest prime, so that #catchUp() does not send its forwarder what it already has. */
 	noteLargest(message: Message): void {
 		const peer = this.peers.get(message.msg_forwarder);
 		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent) peer.largestSent = message;
@@ -140,7 +140,7 @@ export class BaseNode {
 		return largestSent?.data === exponent && largestSent.msg_originator === finder;
 	}
 
-	/** Adds the peer to the list if it is new, and reports that. Returns undefined if the list is full. */
+	/** Adds the peer to the list if it is new, and reports that; undefined if there is no room. isDirect: it is connected, not just named in a message. */
 	#markSeen(now: number, id: number, isDirect: boolean): Peer | undefined {
 		const sizeBefore = this.peers.size;
 		const peer = this.peers.markSeen(now, id, isDirect);
@@ -148,7 +148,7 @@ export class BaseNode {
 		return peer;
 	}
 
-	/** The originator of a PRIME becomes a peer. This is the only way to learn of nodes without a link to this one. */
+	/** The originator of a PRIME becomes a peer. This is how the node learns of others that are neither configured nor connected. */
 	#learnPeer(now: number, message: Prime): void {
 		if (!this.#dependencies.rules.mayBeFromOriginator(message)) return;
 		if (this.#markSeen(now, message.msg_originator, false) !== undefined) this.#emit({ type: "learned", message });
@@ -199,7 +199,7 @@ export class BaseNode {
 		else this.#outputs.push(output);
 	}
 
-	/** Records the prime and announces it to all peers. If generateEveryMs is 0, the next search starts at once. */
+	/** Stores the prime and announces it to the connected peers, unless the find is outdated. If generateEveryMs is 0, the next search starts at once. */
 	#onFound(now: number, exponent: number): void {
 		if (this.primes.onFound(exponent)) {
 			const message = this.createPrime(this.#options.primeTtl, exponent);
@@ -216,7 +216,7 @@ export class BaseNode {
 		if (peer !== undefined) peer.largestSent = null;
 	}
 
-	/** On a new link each end sends its largest prime. A peer without a link remains in the list until it is stale, since it may return. */
+	/** On a new link the node sends its largest prime, unless the peer has it. A peer without a link remains listed until it is stale, since it may return. */
 	#setLinked(id: number, isLinked: boolean): void {
 		const peer = this.peers.get(id);
 		if (peer === undefined) return;
@@ -234,10 +234,10 @@ export class BaseNode {
 
 	#start(now: number): void {
 		this.routines.start(now);
-		for (const id of this.#options.assumedAlive) this.peers.markSeen(now, id, false);
+		for (const id of this.#options.assumedAlive) this.peers.markSeen(now, id, /* isDirect */ false);
 	}
 
-	/** From now on the node neither sends nor processes anything. */
+	/** Until it wakes up, the node runs no routines and ignores messages. */
 	#sleep(now: number): void {
 		if (!this.awake) return;
 		this.#asleepSince = now;
@@ -256,7 +256,7 @@ export class BaseNode {
 		this.#ping();
 	}
 
-	/** Restores the initial state, except for the message counter. */
+	/** Restores the initial state, except for the message counter and the verified exponents. */
 	#reset(now: number): void {
 		this.#asleepSince = null;
 		this.#emit(event("reset", {}));

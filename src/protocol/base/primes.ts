@@ -18,7 +18,7 @@ export class Primes {
 	/** The verified exponents. The value is true if this node tested the exponent, and false if it only looked it up. */
 	readonly #verified = new Map([[2, true]]);
 	readonly #credits = new Map<number, Credit>();
-	/** The exponents for which "prime-found" or "prime-confirmed" was emitted. */
+	/** The exponents that need no "prime-confirmed" event: 2, and those for which it or "prime-found" was emitted. */
 	readonly reported = new Set([2]);
 	largest: Omit<AcceptedPrime, "isTested">;
 	/** The largest prime that this node tested itself. The search continues above it; primes that were only looked up do not move the search. */
@@ -63,7 +63,7 @@ export class Primes {
 
 	/** The search found a prime. Returns false if the result is outdated, because the search was stopped or has moved past the exponent. */
 	onFound(exponent: number): boolean {
-		this.markVerified(exponent, true);
+		this.markVerified(exponent, /* isTested */ true);
 		if (!this.isSearching || exponent <= this.testedUpTo) return false;
 		this.isSearching = false;
 		return true;

@@ -1,4 +1,4 @@
-// Where other nodes can be reached, and which of them to dial. links.ts reports what happens to links (connections), and calls due() at nextDueAt.
+// Where other nodes can be reached, and which of them to dial. links.ts reports what happens to links (connections), and calls takeDueAddresses() at nextDueAt.
 // This class works out addresses from links and messages. The two lists that schedule the dials are tcp-addresses.ts, and dht-addresses.ts for nodes that
 // were found in the distributed hash table (DHT).
 import { formatAddress, isName, keyOfAddress, LOOPBACK, isAllowedFrom, parseAddress, type Reach, reachOf } from "../../common/address.ts";
@@ -43,7 +43,7 @@ export class AddressBook {
 		return hasTcpPeer || [...this.dht.entries.keys()].some((address) => isLinked(null, address)) ? 0 : 1;
 	}
 
-	/** Where the peer that supplied the address is; null if the address is configured or unknown. */
+	/** Where the peer that supplied the address is (this machine, a private network or the internet); null if the address is configured or unknown. */
 	learnedFrom(address: string): Reach | null {
 		if (this.dht.entries.has(address)) return "public";
 		const entry = this.tcp.entries.get(address);
@@ -54,7 +54,7 @@ export class AddressBook {
 	addOriginator(now: number, link: PeerLink, { msg_originator: id, msg_originator_addr: advertised }: Prime): void {
 		// A DHT peer counts as being on the internet, wherever its packets come from.
 		const learnedFrom = link.path === "tcp" ? reachOf(link.opened.host) : "public";
-		if (advertised === undefined) return learnedFrom === "loopback" ? this.#addGuesses(now, link, id, false) : undefined;
+		if (advertised === undefined) return learnedFrom === "loopback" ? this.#addGuesses(now, link, { id, wasLinked: false }) : undefined;
 		const parsed = parseAddress(advertised);
 		if (parsed === undefined || !isAllowedFrom(learnedFrom, parsed.host)) return;
 		const address = formatAddress(parsed);
@@ -68,12 +68,12 @@ export class AddressBook {
 		const address = link.redialAddress;
 		if (address !== null) return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.onDhtLinkOpened(now, address);
 		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if it restarts without its data.
-		this.#addGuesses(now, link, id, true);
+		this.#addGuesses(now, link, { id, wasLinked: true });
 		return null;
 	}
 
 	/** In the base protocol a node's id is its port, so try that port on the link's host. On this machine a node may listen on IPv4 or IPv6. */
-	#addGuesses(now: number, { opened: { host, loopback } }: PeerLink, id: number, wasLinked: boolean): void {
+	#addGuesses(now: number, { opened: { host, loopback } }: PeerLink, { id, wasLinked }: { id: number; wasLinked: boolean }): void {
 		if (id < 1 || id > 65_535) return;
 		for (const guess of loopback && host !== LOOPBACK ? [host, LOOPBACK] : [host])
 			this.tcp.addLearned(now, formatAddress({ host: guess, port: id }), { id, wasLinked, learnedFrom: reachOf(host) });

@@ -42,7 +42,7 @@ export class DhtAddresses {
 		this.#random = random;
 	}
 
-	/** Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was offline, so all candidates are tried again at once. */
+	/** Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was offline, so all candidates become due at once. */
 	onFound(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		if (this.#rotationAt === Infinity) this.#scheduleRotation(now);
 		for (const address of addresses.slice(0, MAX_DHT_CANDIDATES)) {
@@ -87,7 +87,7 @@ export class DhtAddresses {
 		if (entry.state === "inbound" || entry.state === "outbound") return null;
 		const isInbound = entry.state === "idle";
 		const links = this.#inState("inbound", "outbound");
-		// An inbound link replaces only another inbound one, so that strangers cannot take over all links.
+		// An inbound link replaces only another inbound one, so that those who dial this node cannot take over all its links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
 		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);

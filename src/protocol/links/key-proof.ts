@@ -25,7 +25,7 @@ export interface Signature {
 export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
-	/** Over the DHT, the connection itself proves the peer's key, and the peer must use the id derived from that key. Null for other links. */
+	/** Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use the id derived from it. Null for other links. */
 	readonly requiredId: number | null;
 	provedKey: string | null;
 	/** The id and key that the peer claims in its KEY. */

@@ -1,4 +1,4 @@
-// The links (connections) of a node, as a Map by link number. node.ts passes it the events of the network, and each received message before anything else
+// The links (connections) of a node, as a Map by link number. node.ts passes it the events of the network, and each valid message before anything else
 // sees it. The life of a link, in the order of this file:
 // 1. This node dials an address that address-book.ts has chosen, or accepts a connection. The end that dialled sends a PING.
 // 2. The first valid message "binds" the link to the sender's id. Later messages must carry the same id.
@@ -142,7 +142,7 @@ export class Links extends Map<number, PeerLink> {
 			if (direction === "accepted") this.#send(link, this.#base.createMessage("PONG", null));
 			this.#emit(event("own-id-met", { address, direction }));
 			this.close(now, link, "own id");
-			if (direction === "dialled") this.addressBook.tcp.giveUp(now, address);
+			if (direction === "dialled") this.addressBook.tcp.onOwnIdMet(now, address);
 		} else if (this.#duplicates.isIdTaken(id, link)) {
 			// Another link has proved a key for this id. Until this link proves the same key, it stays unbound and only its KEY and PROOF are handled.
 			this.#sendIdentity(link, link.keyProof.request());
@@ -154,7 +154,7 @@ export class Links extends Map<number, PeerLink> {
 
 	/** Assigns the link to the node with this id, or closes it if the peer list is full. */
 	#bind(now: number, link: PeerLink, id: number): void {
-		if (!this.#base.peers.hasRoomFor(id, true)) return this.close(now, link, "no room");
+		if (!this.#base.peers.hasRoomFor(id, /* isDirect */ true)) return this.close(now, link, "no room");
 		const { address, direction, swarmKey } = link.opened;
 		link.peer = id;
 		link.markSeen(now);
@@ -236,7 +236,7 @@ export class Links extends Map<number, PeerLink> {
 		return opened.loopback || opened.isRelayed === true ? `node ${peer}` : opened.host;
 	}
 
-	/** Closes silent links, and duplicate links whose time is up. Called whenever the base protocol evicts silent peers. */
+	/** Closes silent links, and duplicate links whose time is up. Called each time the base protocol checks for silent peers. */
 	evict(now: number): void {
 		this.#duplicates.closeExpired(now);
 		for (const link of this.values())
@@ -272,8 +272,6 @@ export class Links extends Map<number, PeerLink> {
 		const isStillLinked = keyOfAddress(address) !== undefined && this.#linksAt(address).length > 0;
 		return !isStillLinked && this.addressBook.onLost(now, address);
 	}
-
-	// Helpers
 
 	#linksAt(address: string): PeerLink[] {
 		return [...this.values()].filter(({ redialAddress }) => redialAddress === address);

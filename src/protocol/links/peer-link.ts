@@ -12,16 +12,16 @@ export class PeerLink extends Liveness {
 	readonly opened: LinkOpened;
 	readonly openedAt: number;
 	readonly keyProof: KeyProof;
-	/** The id of the node at the other end; null until its first valid message. */
+	/** The id of the node at the other end; null until links.ts accepts it, normally from the first valid message. */
 	peer: number | null = null;
 	isOpen = true;
 	/** The peer's version of the messages for sharing the search; null until it announces one in its first HAVE message. */
 	version: number | null = null;
-	/** A second link to the same peer, which is used only for replies while this link is open. See duplicate-links.ts. */
+	/** A second link to the same peer, which takes over if this one closes. See duplicate-links.ts. */
 	standby: PeerLink | null = null;
-	/** True while this link claims, without proof, the id of an earlier link that is still being probed with a PING. */
+	/** True if the peer on this link has the same id as that on an earlier link, without a proof, and a PING is still testing whether that link works. */
 	isContender = false;
-	/** The number of protocol violations so far. The first one is logged. */
+	/** The number of protocol violations so far. */
 	faults = 0;
 	/** The shortest time in which the peer has answered a PING; infinity before the first answer. */
 	roundTripMs = Infinity;
@@ -58,7 +58,7 @@ export class PeerLink extends Liveness {
 		return this.#buckets.get(type)!.take(now);
 	}
 
-	/** The link as the recipient of a message. Until the node has sent its id, the id of its key or the dialled port is used instead. */
+	/** The link as the recipient of a message. Until the peer has sent its id, the id derived from its key or the port of its address stands in. */
 	get recipient(): Recipient {
 		const { link, address } = this.opened;
 		return { link, peer: this.peer ?? this.keyProof.requiredId ?? parseAddress(address)?.port ?? 0 };
@@ -71,6 +71,7 @@ export class PeerLink extends Liveness {
 		return direction === "dialled" ? address : null;
 	}
 
+	/** Only links over the DHT (distributed hash table) have a swarmKey, the peer's key. They go through a relay, or directly by UDP hole punching. */
 	get path(): LinkPath {
 		if (this.opened.swarmKey === undefined) return "tcp";
 		return this.opened.isRelayed === true ? "relayed" : "punched";

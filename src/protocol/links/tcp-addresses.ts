@@ -1,13 +1,13 @@
 // The TCP addresses of other nodes, and when to dial each. address-book.ts adds addresses, reports how each dial and link (connection) went, and asks
 // takeDue() what to dial next. There are two kinds of address:
-// - Configured with --peers: always dialled, and redialled forever with a randomised backoff.
+// - Configured with --peers: dialled however many links there are, and redialled forever with a randomised backoff.
 // - Learned from peers: dialled only until there are enough links, and given up for a while if no node answers.
 // The first nodes that a node learns of are its neighbours' neighbours, among which messages do not spread far. So a node with enough links still replaces
 // its oldest learned link with a random new one from time to time. This is called "rotation".
 import { nearer, type Reach } from "../../common/address.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
-/** Limits the dials to addresses at which no node has ever answered, so that peers cannot misuse this node as a port scanner. */
+/** Limits the dials to learned addresses at which no node has ever answered, so that peers cannot misuse this node as a port scanner. */
 export const MAX_UNPROVEN_DIALS_PER_MINUTE = 20;
 /** The delay before a redial is random, up to a cap. The cap is this fraction of the time that the peer has been absent, within the two bounds. */
 export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: 30_000 };
@@ -25,12 +25,13 @@ class Entry {
 	readonly isConfigured: boolean;
 	/** The id of the node that has answered here, or is said to be here. */
 	id: number | null = null;
-	/** How close the closest peer that supplied the address is. A host name must not resolve to anything closer, such as loopback for an internet peer. */
+	/** Where the nearest peer that supplied the address is: this machine, a private network or the internet. A host name must not resolve to anything nearer. */
 	learnedFrom: Reach = "public";
-	/** Whether a node has answered a dial to this address since this node started, and whether one ever has, also before a restart. */
+	/** Whether a node has answered a dial to this address since this node started. */
 	hasAnswered = false;
+	/** The same, but an answer before a restart counts too. */
 	hasEverAnswered = false;
-	/** Whether the node was ever connected, even if only because it dialled this one. */
+	/** Whether the node at this address was ever connected. Unlike the two flags above, this includes links that it dialled. */
 	wasLinked = false;
 	state: "idle" | "dialling" | "open" = "idle";
 	/** When an idle address may be dialled next. */
@@ -38,7 +39,7 @@ class Entry {
 	absentSince: number;
 	dialledAt = -Infinity;
 	openedAt = -Infinity;
-	/** Failed dials and closed links since a node last answered here. */
+	/** Failed dials and closed links since a node last answered here, or since the address was last given up. */
 	failures = 0;
 	/** During a rotation: the address whose link is closed once a node answers here. */
 	replaces: string | null = null;
@@ -98,15 +99,15 @@ export class TcpAddresses {
 		return leastUseful !== undefined && this.entries.delete(leastUseful.address);
 	}
 
-	/** A node has advertised its address, so the other addresses that were guessed for it and have not answered are dropped. */
+	/** A node has advertised its address, so its other learned addresses (mostly guesses of address-book.ts) are dropped if they are idle and never answered. */
 	dropGuesses(id: number, advertised: string): void {
 		for (const entry of this.#where((other) => other.id === id && !other.isConfigured))
 			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle") this.entries.delete(entry.address);
 		this.#updateNextDue();
 	}
 
-	/** For an address that leads to this node's own id. A configured one is tried again much later, and a learned one is dropped. */
-	giveUp(now: number, address: string): void {
+	/** The address leads to this node's own id. A configured one is tried again much later, and a learned one is dropped. */
+	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry?.isConfigured === true) entry.dueAt = now + GIVE_UP_MS;
 		else this.entries.delete(address);

@@ -64,7 +64,7 @@ export type IdentityPayload =
 export type IdentityMessage = Envelope & IdentityPayload;
 
 // The messages by which nodes share the search; src/search reads their data. A LEASE says who tests which exponents, a HAVE lists the results that the sender
-// has, a WANT requests some, a RESULT delivers them, and a PIECE requests or carries a part of a proof file. Only peers that have sent a HAVE get the others.
+// has, a WANT requests some, a RESULT delivers them, and a PIECE requests or carries a part of a proof file.
 
 /** In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without the list, as version 1 expects. */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };

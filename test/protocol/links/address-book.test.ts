@@ -216,7 +216,7 @@ describe("the address book", () => {
 		expect(empty.tcp.entries.size).toBe(0);
 		empty.tcp.addConfigured(0, "a:1");
 		empty.tcp.addLearned(0, "b:1", { id: 2, wasLinked: false, learnedFrom: "public" });
-		empty.tcp.giveUp(0, "b:1");
+		empty.tcp.onOwnIdMet(0, "b:1");
 		expect(empty.takeDueAddresses(0, nobody)).toEqual(["a:1"]);
 		empty.tcp.addLearned(0, "c:1", { id: 3, wasLinked: false, learnedFrom: "public" });
 		empty.tcp.clear();
