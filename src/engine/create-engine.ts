@@ -1,5 +1,5 @@
 // Implements the Engine (engine.ts) as a pool of child processes, called compute processes. Requests wait in a queue, and processes are started on
-// demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in a new one. After each crash, new processes
+// demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in a new one. After a crash, new processes
 // use slower but safer code.
 import { type Engine, EngineError, type EngineOptions, type TestOptions } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
@@ -12,7 +12,7 @@ import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./process/m
 
 /** A job fails after this many deaths of its process without progress in between. */
 const MAX_DEATHS = 5;
-/** Short tests are sent to a busy process in advance, so that it never idles and can run several of them side by side. */
+/** Short tests are sent to a busy process in advance, so that it does not idle and can run several of them side by side. */
 const MAX_PREFETCHED_JOBS = 20;
 const SHORT_JOB_SECONDS = 2;
 
@@ -79,7 +79,7 @@ class Pool {
 		this.#options = options;
 	}
 
-	/** The exponents of all unfinished jobs. */
+	/** The exponents of the unfinished jobs, except for verifications of proofs. */
 	requestedExponents(): Set<number> {
 		const jobs = [...this.#queue, ...[...this.#workers].flatMap((worker) => [...worker.jobs.values()])];
 		return new Set(jobs.flatMap(({ order }) => (order.type === "verify" ? [] : order.exponent)));
@@ -131,7 +131,7 @@ class Pool {
 		}
 	}
 
-	/** Prefers an idle process, then a new one. Failing that, a short job goes to the least loaded process that has only short jobs. */
+	/** Prefers an idle process, then a new one. Failing that, a short job goes to the least loaded process that has only short jobs and room for more. */
 	#workerFor(job: Job): Worker | undefined {
 		const workers = [...this.#workers].toSorted((a, b) => a.jobs.size - b.jobs.size);
 		if (workers[0]?.jobs.size === 0) return workers[0];
@@ -146,7 +146,7 @@ class Pool {
 	}
 
 	#startWorker(): Worker {
-		const process = new ComputeProcess(settingsOf(this.#options, this.#crashCount), {
+		const process = new ComputeProcess(settingsWithDefaults(this.#options, this.#crashCount), {
 			onReport: (report) => this.#onReport(worker, report),
 			// A process that was stopped for being idle is no longer in the set, and needs no handling.
 			onEnd: (exitReason, isCrash) => (this.#workers.delete(worker) ? this.#onEnd(worker, exitReason, isCrash) : undefined),
@@ -239,8 +239,7 @@ function describeSubject(order: WorkOrder): string {
 	return order.type === "verify" ? order.file : `M${order.exponent}`;
 }
 
-/** Fills in the defaults of the engine's options. */
-function settingsOf(options: EngineOptions, crashCount: number): ComputeSettings {
+function settingsWithDefaults(options: EngineOptions, crashCount: number): ComputeSettings {
 	const { workers, threads, dataDir = null, saveEverySeconds = 300, memoryMib = defaultMemoryMib() } = options;
 	return {
 		threads,

@@ -8,17 +8,17 @@
 import type { KernelChoice } from "./limits.ts";
 
 /**
- * A request rejects with EngineError if this machine cannot do it. An aborted request saves its state and rejects with the signal's reason; repeating
- * the request resumes from the save.
+ * A request rejects with EngineError if this machine cannot do it, and with the signal's reason if it is aborted. With a data folder, aborted work
+ * (except for verifyProof()) is saved, and repeating the request resumes it.
  */
 export interface Engine {
-	/** The number of requests that run at the same time. The others wait in a queue. With 0, no work ever runs. */
+	/** The maximum number of compute processes. Each works on one request, or on several small tests; the others wait. With 0, no work ever runs. */
 	readonly parallel: number;
-	/** Tests one prime exponent, which must be at least 3. A number is reported as prime only after a second, different run has confirmed it. */
+	/** Tests one prime exponent, which must be at least 3. By default, a number is reported as prime only after a second run has confirmed it. */
 	test(exponent: number, options?: TestOptions): Promise<TestResult>;
 	/** Searches for a factor of 2^exponent - 1 within the limits of limits.ts. */
 	factor(exponent: number, search: FactorSearch, options?: WorkOptions<FactorProgress>): Promise<FactorResult>;
-	/** Verifies a proof file of any program. Rejects with EngineError if the file is not a proof. */
+	/** Verifies a proof file in GIMPS's format. Rejects with EngineError if the file is not a proof that can be checked here. */
 	verifyProof(file: string, options?: WorkOptions): Promise<ProofVerdict>;
 	/** Does the squarings with which GIMPS's server certifies someone else's proof. Rejects with EngineError if the start value is invalid. */
 	certify(request: CertificateRequest, options?: WorkOptions): Promise<Certificate>;
@@ -46,7 +46,7 @@ export interface WorkOptions<Progress = TestProgress> {
 export interface EngineOptions {
 	/** The maximum number of compute processes. With 0, no work ever runs. */
 	readonly workers: number;
-	/** Threads that work on one test together. */
+	/** Threads that work on one test together, if its exponent is large enough. */
 	readonly threads: number;
 	/** Folder for saves and speed measurements. Without it, nothing is stored. */
 	readonly dataDir?: string;
@@ -58,13 +58,13 @@ export interface EngineOptions {
 	readonly nice?: number;
 	/** Percentage of the time that each compute process may use the processor. Default: 100. */
 	readonly throttle?: number;
-	/** A compute process without work ends after this many seconds. Default: 15, because a node pauses for 10 s between two searches. */
+	/** A compute process without work ends after this many seconds. Default: 15. */
 	readonly idleSeconds?: number;
 	/** Default: auto. */
 	readonly kernel?: KernelChoice;
 	/** Called when a compute process is ready, with the kernels that it can use. */
 	readonly onReady?: (kernels: KernelReport) => void;
-	/** Called with one line for the operator when an error was repaired or a compute process died. */
+	/** Called with one line for the operator, for example when an error was repaired or a compute process died. */
 	readonly onLog?: (line: string) => void;
 }
 
@@ -87,7 +87,7 @@ export interface TestProgress {
 	readonly iteration: number;
 	readonly iterations: number;
 	readonly msPerIteration: number;
-	/** See History. */
+	/** The largest rounding error so far (see History). */
 	readonly roundOff: number;
 	/** The number of words in the transform, or 0 if BigInt is used instead. */
 	readonly transformLength: number;
@@ -102,7 +102,7 @@ export interface TestProgress {
 export interface OverallProgress {
 	readonly exponent: number;
 	readonly stage: Stage;
-	/** Completed share of the work, 0 to 1. It decreases only if a prime needs another run. */
+	/** Completed share of the work, 0 to 1. It decreases if a prime needs another run, or if work is repeated after an error or a crash. */
 	readonly done: number;
 	/** Estimated seconds until the end, smoothed. */
 	readonly secondsToGo: number;
@@ -116,7 +116,7 @@ export interface TestRequest {
 	/** Search for factors 2kp + 1 first, as far as that is worthwhile. A factor ends the test. Default: true. */
 	readonly factorFirst?: boolean;
 	readonly triedElsewhere?: TriedElsewhere | undefined;
-	/** Stop after this many squarings, from 4 (LL) or 3 (PRP), and return that residue; `prime` is then always false. Default: the whole test. */
+	/** Stop after this many squarings and return that residue. An incomplete test reports `prime: false`. Default: the whole test. */
 	readonly iterations?: number;
 	/** Default: true. With false, a prime is reported after the first run, marked as unconfirmed. Repeat the request with true for the second run. */
 	readonly confirm?: boolean;
@@ -125,7 +125,7 @@ export interface TestRequest {
 }
 
 export interface TestOptions extends TestRequest, WorkOptions {
-	/** Called during all stages. For exponents below 100,000 it is called only while several are tested side by side in one process. */
+	/** Called during the stages of a whole test. For exponents below 100,000 it is called only while several are tested side by side in one process. */
 	readonly onOverall?: ((progress: OverallProgress) => void) | undefined;
 }
 
@@ -143,7 +143,7 @@ export interface FactoredResult {
 	readonly prime: false;
 	/** A proper factor in decimal. */
 	readonly factor: string;
-	/** The bounds of P-1 and the words of its transform, if P-1 found the factor. */
+	/** The bounds of P-1 and the length of its transform, if P-1 found the factor. */
 	readonly b1?: number;
 	readonly b2?: number;
 	readonly transformLength?: number;
@@ -155,7 +155,7 @@ export interface History {
 	readonly seconds: number;
 	/** Errors that were detected and repaired. */
 	readonly errors: number;
-	/** How many of the errors were found by a mathematical check (Gerbicz or Jacobi); the others were rounding errors. Default: 0. */
+	/** How many of the errors were found by a check (Gerbicz, Jacobi or a second run); the others were rounding errors. Default: 0. */
 	readonly failedChecks?: number;
 	/** The largest rounding error of the floating-point transform: the distance of a result from the nearest integer, 0 to 0.5. */
 	readonly roundOff: number;
@@ -175,7 +175,7 @@ export interface ResidueResult extends History {
 	readonly transformLength: number;
 	/** Set if the second run, which confirms a prime, has not been made yet. */
 	readonly isUnconfirmed?: true;
-	/** The requested proof, possibly with a lower power. If none could be made, it is missing and the log says why. */
+	/** The requested proof, possibly with a lower power. If none could be made, it is missing. */
 	readonly proof?: ProofSummary;
 }
 
@@ -228,7 +228,7 @@ export type FactorResult = (TrialResult | PMinusOneResult) & {
 
 interface TrialResult {
 	readonly method: "TF";
-	/** The search covered factors from 2^from to 2^bits. Both may be fractions. They are equal if no further factoring was worthwhile. */
+	/** The range to search was 2^from to 2^bits. Both may be fractions. They are equal if no further factoring was worthwhile. */
 	readonly from: number;
 	readonly bits: number;
 }
@@ -276,9 +276,9 @@ export interface ProofVerdict {
 	readonly prime: boolean;
 	/** Low 64 bits of the residue as 16 upper-case hex digits. */
 	readonly res64: string;
-	/** GIMPS's code for what the residue of the number N is. 1: base^(N - 1). 3: base^(N + 1). 5: like 1, but N has known factors. */
+	/** GIMPS's code for what the residue of the number N is. 1: base^(N - 1). 3: base^(N - c). 5: like 1, but N has known factors. */
 	readonly residueType: 1 | 3 | 5;
-	/** The cost of the verification, in squarings and in time. */
+	/** The cost of the verification: estimated squarings, and measured time. */
 	readonly squarings: number;
 	readonly seconds: number;
 }

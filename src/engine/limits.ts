@@ -4,7 +4,7 @@
 /** Exponents of tests must be prime. */
 export { isPrime } from "./integers/primes.ts";
 
-/** The kernels (implementations of squaring) that a user can choose. auto: the fastest that passes the self-test. native: machine code. */
+/** The kernels (implementations of squaring) that a user can choose. auto: picks a fast one that passes the self-test. native: machine code. */
 export const KERNEL_CHOICES = ["auto", "native", "native-512", "native-256", "wasm-fma-256", "wasm-fma-128", "wasm-128"] as const;
 
 export type KernelChoice = (typeof KERNEL_CHOICES)[number];
@@ -15,14 +15,14 @@ export const MIN_TRANSFORM_EXPONENT = 600;
 export const MAX_TRANSFORM_EXPONENT = 280_000_000;
 
 /**
- * Exponents up to this one are tested side by side, one in each SIMD lane. It is the largest with a transform of 16K words. In machine code, eight
+ * Exponents up to this one can be tested side by side, one in each SIMD lane. It is the largest with a transform of 16K words. In machine code, eight
  * lanes gain 10 to 25 % up to 8K words and almost nothing from 14K words on; in WebAssembly, four lanes gain 10 % up to 32K words.
  */
 export const MAX_LANE_EXPONENT = 339_000;
 
 /** The largest exponent for trial factoring. 2p then fits into 32 bits. */
 export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;
-/** The maximum size of a factor. The kernels hold it in two words of 48 bits, and need some of these bits for intermediate results. */
+/** The maximum size of a factor. The WebAssembly kernels hold it in two words of 48 bits, and need some of these bits for intermediate results. */
 export const MAX_FACTOR_BITS = 85;
 /** k is counted in doubles, which are exact up to 2^53. */
 export const MAX_K_BITS = 53;
@@ -34,7 +34,7 @@ export function needsLargerK(exponent: number, bits: number): boolean {
 
 /** The maximum for the bound B1 of Pollard's P-1 method. The product of all prime powers up to it has 144 million bits. */
 export const MAX_B1 = 10 ** 8;
-/** The maximum for B2, the bound of P-1's second stage. It is far above what is worthwhile, even for the largest exponents. */
+/** The maximum for B2, the bound of P-1's second stage. */
 export const MAX_B2 = 10 ** 9;
 /** The minimum B1 if there is a second stage, because that stage skips the primes that divide its step size, which go up to 11. */
 export const MIN_B1_WITH_B2 = 11;

@@ -1,5 +1,5 @@
 // Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture() looks for hardware errors by
-// running self-checking squarings with all transform lengths and kernels. The work runs in child processes (process/measure-main.ts), because it
+// running self-checking squarings with many transform lengths and all usable kernels. The work runs in child processes (process/measure-main.ts), because it
 // needs V8 flags. Both functions reject if a child dies.
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -8,9 +8,10 @@ import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
 
-/** Exponents of known Mersenne primes, for transforms of 512 to 8 million words. Other programs publish their speeds for the same ones. */
+/** Exponents of known Mersenne primes, for transforms of 512 to 8 million words. */
 export const BENCH_EXPONENTS = [11_213, 44_497, 86_243, 216_091, 1_257_787, 6_972_593, 20_996_011, 57_885_161, 136_279_841] as const;
 
+/** The flags of a compute process after 0 crashes, which enable all features. */
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
 /** Calls onKernels with the kernels that are measured, and then onRow with each measurement. */

@@ -41,7 +41,7 @@ export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	}
 }
 
-/** Converts Prime95's save of this test into our format, if there is one. File system errors are passed on. */
+/** Converts Prime95's save of this test into our format, unless there is none or its run has a result already. File system errors are passed on. */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;
 	const { folder, dataDir, log } = options;

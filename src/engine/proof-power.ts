@@ -1,4 +1,4 @@
-// Chooses the "power" of the proof of a primality test. A proof of power n can be verified in 1 / 2^n of the test's time, but the test must store 2^n
+// Chooses the "power" of the proof of a primality test. A proof of power n can be verified in about 1 / 2^n of the test's time, but the test must store 2^n
 // intermediate results (residues) on disk to build it. The defaults follow Prime95, the main program of the GIMPS project.
 import { join } from "node:path";
 
@@ -6,7 +6,7 @@ import { join } from "node:path";
 const POWER_5_EXPONENT = 105_000;
 /** Above each of these exponents, the power goes up by one more. */
 const POWER_THRESHOLDS = [420_000, 1_700_000, 6_700_000, 26_600_000, 106_500_000, 414_200_000] as const;
-/** A proof with a higher power would take more work than the test. */
+/** The highest power that a user may request. Each step up doubles the disk space and the work of building the proof. */
 export const MAX_PROOF_POWER = 12;
 /** Each residue is stored with its SHA-256. */
 const DIGEST_BYTES = 32;
@@ -18,7 +18,7 @@ export function defaultPower(exponent: number): number {
 	return Math.max(0, 5 - Math.ceil(Math.log2(POWER_5_EXPONENT / exponent) / 2));
 }
 
-/** The largest power for which 2^power residues of the test lie at different iterations. */
+/** The highest power allowed for this exponent. It is low enough for the 2^power residues to lie at different iterations. */
 export function maxPower(exponent: number): number {
 	return Math.min(MAX_PROOF_POWER, Math.max(0, Math.floor(Math.log2(exponent)) - 1));
 }

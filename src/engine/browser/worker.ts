@@ -1,5 +1,5 @@
-// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another. It uses the same arithmetic and error checks as a
-// daemon, but only one thread. The page controls it with the messages of browser-messages.ts.
+// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another. It shares its arithmetic with the daemon, but uses
+// one thread, and does not confirm a prime by a second run. The page controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
 import type { SequenceState } from "../saves/save-file.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
@@ -15,10 +15,11 @@ import { setKernel, setPaused } from "./runtime.ts";
 declare function postMessage(message: FromEngine): void;
 declare function addEventListener(type: "message", listener: (event: { readonly data: ToEngine }) => void): void;
 
+/** The build of the squaring code: plain WebAssembly with vectors of 128 bits. */
 const KERNEL = "wasm-128";
 /** For smaller exponents BigInt is faster than the transform. */
 const MIN_TRANSFORM_EXPONENT = 2_000;
-/** A closed tab loses at most this much work. */
+/** How often the page is sent a state from which the test can be resumed after the tab was closed. */
 const SAVE_INTERVAL_MS = 10_000;
 
 /** The abort controller of each exponent's most recent test, while that test is queued or running. */

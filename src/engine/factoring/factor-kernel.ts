@@ -109,7 +109,7 @@ export class FactorKernel {
 				: createDoubleTester(test, memory, page);
 		this.tests = TESTS[name].map((test) => ({ ...test, tester: createTester(test.name) }));
 		this.#wasm.makePrimes();
-		if (!this.tests.every((test) => this.#passesSelfTest(test))) throw new EngineError(`${name}: it missed a factor in the self-test`);
+		if (!this.tests.every((test) => this.#passesSelfTest(test))) throw new EngineError(`${name}: its results in the self-test were wrong`);
 	}
 
 	/** Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the largest candidate may be twice the smallest. */

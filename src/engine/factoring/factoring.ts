@@ -23,7 +23,7 @@ const MIN_TEST_SECONDS_TO_MEASURE = 60;
 const SUFFICIENT_B1_SHARE = 1 / 2;
 
 interface FactoringDependencies extends Pick<WorkContext, "dataDir" | "onWarning"> {
-	/** Called once, before the first search. */
+	/** Called when the kernel (the SIMD code of trial factoring) is first needed. */
 	readonly loadKernel: () => FactorKernel;
 	readonly costs: CostModel;
 }
@@ -66,7 +66,7 @@ export class Factoring {
 		return worthwhileK(this.#kernel, exponent, testSeconds / (this.#slowness ?? 1));
 	}
 
-	/** Returns a factor with fromK <= k < toK, if any. onTried is called regularly with the k reached so far. Rejects when aborted. */
+	/** Searches the untried k with fromK <= k < toK, and returns a factor if it finds one. onTried regularly gets the k reached so far. Rejects when aborted. */
 	async trialFactor(
 		{ exponent, fromK = 1, toK }: { exponent: number; fromK?: number; toK: number },
 		signal: AbortSignal,

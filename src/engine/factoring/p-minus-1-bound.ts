@@ -1,5 +1,5 @@
-// Chooses the bounds B1 and B2 for P-1 factoring of 2^p - 1. That method finds a factor q = 2kp + 1 if k is "smooth": all its prime factors are at
-// most B1, except for one that may be as large as B2. Larger bounds find more factors but cost more. A factor saves a primality test of p squarings,
+// Chooses the bounds B1 and B2 for P-1 factoring of 2^p - 1. That method finds a factor q = 2kp + 1 if k is "smooth": all its prime powers are at
+// most B1, except for one prime that may be as large as B2. Larger bounds find more factors but cost more. A factor saves a primality test of p squarings,
 // so this file searches a grid of bounds for the largest expected gain: probability of a factor * squarings saved - cost.
 import { MAX_B2 } from "../limits.ts";
 import { dickman } from "./dickman.ts";
@@ -22,7 +22,7 @@ interface BoundsOptions {
 	readonly slots: number;
 }
 
-/** The first stage does B1 / ln 2 squarings. Half of them also multiply by 3, which takes 4 % longer. */
+/** The first stage does about B1 / ln 2 squarings. Half of them also multiply by 3, which takes 4 % longer. */
 const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
 /** The greatest common divisor takes 2,300 squarings at 130,000 bits and 3,600 at a million. The rest is for starting stages and saving. */
 const FIXED_SQUARINGS = 7_000;
@@ -33,11 +33,12 @@ const FIXED_SQUARINGS = 7_000;
  */
 const SMOOTHER_BITS = 1.25;
 const MIN_B1 = 100;
+const MIN_B2_RATIO = 4;
 /** The density of the grid, in bounds per doubling. The gain hardly changes near its maximum. */
 const BOUNDS_PER_OCTAVE = 2;
 /** The search ends at a B1 that is this many times the best one so far. */
 const MAX_B1_OVERSHOOT = 4;
-/** A worthwhile B1 is never more than this share of the exponent. */
+/** B1 is searched only up to this share of the exponent. */
 const MAX_B1_SHARE = 1 / 8;
 /** An optimistic probability of a factor. If even this does not repay the fixed cost, the exponent is too small for P-1. */
 const MAX_PROBABILITY = 0.06;
@@ -47,7 +48,7 @@ const INTEGRATED_BITS = 60;
 /** Steps of the numerical integration over the largest prime of k, between B1 and B2. */
 const INTEGRATION_STEPS = 8;
 
-/** Returns the bounds with the largest expected gain, rounded to two digits. Both are 0 if no bounds save more than they cost. */
+/** Returns the bounds with the largest expected gain, rounded to two significant digits. Both are 0 if no bounds save more than they cost. */
 export function bestBounds(options: BoundsOptions): Bounds {
 	const { exponent, testsSaved = 1 } = options;
 	let best = { b1: 0, b2: 0, gain: 0 };
@@ -63,9 +64,9 @@ export function bestBounds(options: BoundsOptions): Bounds {
 		const b1 = Number(bound.toPrecision(2));
 		let previousGain = consider(b1, 0);
 		// With increasing B2, the gain rises and then falls.
-		for (let ratio = 4; b1 * ratio <= MAX_B2; ratio *= gridStep) {
+		for (let ratio = MIN_B2_RATIO; b1 * ratio <= MAX_B2; ratio *= gridStep) {
 			const gain = consider(b1, Number((b1 * ratio).toPrecision(2)));
-			if (ratio > 4 && gain < previousGain) break;
+			if (ratio > MIN_B2_RATIO && gain < previousGain) break;
 			previousGain = gain;
 		}
 	}

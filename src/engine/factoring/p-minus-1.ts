@@ -17,7 +17,7 @@ import { convertOldSave } from "./stage-one-old-saves.ts";
 import { doneUpTo, StageTwo } from "./stage-two.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
 
-/** Up to this exponent, the greatest common divisor takes at most a third of a second and is not computed in a thread. */
+/** Up to this exponent, the greatest common divisor takes a fraction of a second, and is not computed in a thread. */
 const MAX_EXPONENT_WITHOUT_THREAD = 1_200_000;
 
 interface PMinusOneOutcome {

@@ -6,7 +6,7 @@
 //
 //   1. Build the polynomial F(X), the product of (h^d X + 1)(X + h^d) over all d. Its value at X = -h^m contains all the terms for that m.
 //   2. Evaluate F at many giant steps at once, with a single multiplication of polynomials.
-//   3. Multiply those values into the result, move on to the next block of giant steps, and repeat from 2.
+//   3. Multiply those values into the result, move on to the next giant steps, and repeat from 2. Each repetition is a "pass".
 //
 // Step 2 is Bluestein's algorithm (the chirp z-transform). It works because the points form a geometric progression: giant step number i has
 // X = -b^i, where b = h^step. With C(n) = n (n - 1) / 2, the identity i t = C(i) + C(-t) - C(i - t) turns the evaluation into a convolution:
@@ -54,7 +54,7 @@ export class PolynomialMethod extends StageTwoMethod {
 	readonly #values: readonly number[];
 	/** length / 2 - 1 slots for B[1], B[2] ... The next one, B[length / 2], is 1. */
 	readonly #chirp: readonly number[];
-	/** Any spare slots cache the powers of b^values.length that #advanceCoefficients() needs after each block. */
+	/** Any spare slots cache the powers of b^values.length that #advanceCoefficients() needs between two passes. */
 	readonly #cachedPowers: readonly number[];
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, giantSteps: GiantSteps) {
@@ -95,7 +95,7 @@ export class PolynomialMethod extends StageTwoMethod {
 			for (const slot of values) {
 				this.squarer.multiplyByKept(slot);
 				giantSteps.next++;
-				yield COST.value;
+				yield COST.term;
 			}
 			if (giantSteps.next > giantSteps.last) return;
 			yield* this.#advanceCoefficients();
@@ -179,7 +179,7 @@ export class PolynomialMethod extends StageTwoMethod {
 		}
 	}
 
-	/** Prepares the next block. Its giant steps are values.length later, which multiplies A[t] by the t-th power of b^values.length. */
+	/** Prepares the next pass. Its giant steps are values.length later, which multiplies A[t] by the t-th power of b^values.length. */
 	*#advanceCoefficients(): Generator<number, void> {
 		// The values have been used, so their slots can hold the powers that are not cached.
 		const powers = [...this.#cachedPowers, ...this.#values].slice(0, this.#degree);

@@ -37,7 +37,7 @@ interface TrialFactoring {
 	readonly pause: Pause;
 }
 
-/** Returns a proper factor, or undefined if there is none in this range. */
+/** Returns a proper factor, or undefined if there is none in this range. The range is rounded outwards, so a factor may lie slightly outside it. */
 export async function findFactor(search: TrialFactoring): Promise<bigint | undefined> {
 	const { exponent, fromK, toK, kernel, onTried, pause } = search;
 	const modulus = MODULI.find((candidate) => (toK - fromK) / candidate >= MIN_SEGMENT_LENGTH) ?? MODULI[2];

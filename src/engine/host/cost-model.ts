@@ -15,7 +15,7 @@ export class CostModel {
 	readonly #rates = new Map<number, number>();
 	readonly #measure: ((exponent: number) => number) | undefined;
 
-	/** `measure` times one squaring, in milliseconds. If it is given, it is called for exponents that are far from all known measurements. */
+	/** `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents that are far from all known measurements. */
 	constructor(measure?: (exponent: number) => number) {
 		this.#measure = measure;
 	}

@@ -19,7 +19,7 @@ export function isRevectorizing(): boolean {
 }
 
 /**
- * Compiles a WebAssembly kernel. REVECTORIZE_FLAG is passed to the script rather than to Node, and only takes effect here. As an option of Node it
+ * Compiles a WebAssembly kernel. A compute process gets REVECTORIZE_FLAG as an argument of its script, and it takes effect here. As an option of Node it
  * would slow down every start, because the code cache of Node's own modules is valid only with the default flags.
  */
 export function compileKernel(name: string): WebAssembly.Module {

@@ -3,7 +3,7 @@ import { constants, setPriority, totalmem } from "node:os";
 
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
-/** A gap between two now() calls is a suspension if it exceeds MIN_SUSPENSION_MS and is UNUSUAL_FACTOR times longer than recent gaps. */
+/** A gap between two now() calls counts as a suspension if it exceeds MIN_SUSPENSION_MS and is UNUSUAL_FACTOR times longer than recent gaps. */
 const MIN_SUSPENSION_MS = 3_000;
 const UNUSUAL_FACTOR = 10;
 /** The longest recent gap decays by this factor with each call. */

@@ -12,6 +12,7 @@ import { Tasks } from "./tasks.ts";
 
 const THROTTLE_INTERVAL_MS = 50;
 const MAX_THROTTLE_PAUSE_MS = 1_000;
+const NORMAL_PRIORITY = 0;
 
 const tasks = new Tasks();
 let runner: Promise<OrderRunner> | undefined;
@@ -73,7 +74,7 @@ function abort(id: number): void {
 	const state = tasks.abort(id);
 	if (state === "dropped") send({ type: "aborted", id });
 	// The caller is waiting for the save, which could take long at the lowest priority on a busy machine.
-	if (state === "aborting") trySetPriority(0);
+	if (state === "aborting") trySetPriority(NORMAL_PRIORITY);
 }
 
 async function runOrders(): Promise<void> {
@@ -102,7 +103,7 @@ function send(report: Report): void {
 /** Aborts the running work, which saves its state first. The process exits once the work has stopped and the channel is closed. */
 function close(): void {
 	isClosing = true;
-	trySetPriority(0);
+	trySetPriority(NORMAL_PRIORITY);
 	tasks.close();
 	if (running === undefined) disconnect();
 }

@@ -54,10 +54,7 @@ export class ComputeProcess {
 		this.#child.kill("SIGKILL");
 	}
 
-	/**
-	 * Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts timer ticks instead of reading the clock, so that
-	 * time during which the machine was suspended does not count.
-	 */
+	/** Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts timer ticks, so a suspension does not count. */
 	killIfHung(): () => void {
 		let secondsLeft = GRACE_SECONDS;
 		const timer = setInterval(() => {
@@ -78,10 +75,7 @@ export class ComputeProcess {
 /** Makes glibc return freed blocks of 1 MiB or more to the system at once. By default, it would keep about 40 MB at p = 100 million. */
 const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
 
-/**
- * On Windows the child is detached. Otherwise closing the console would end the parent, which would kill the child at once. A detached child notices
- * that its IPC channel has closed and saves its work, as on other systems.
- */
+/** On Windows the child is detached, so that it can save its work when the console is closed. Otherwise it would be killed at once with its parent. */
 function start(flags: readonly string[]): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
 	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.

@@ -23,7 +23,7 @@ const MIN_UTILIZATION = 0.85;
 
 /**
  * Returns the tests to run next: the oldest one together with those of the most similar transform lengths, or the oldest alone if the group would
- * waste too much work. If `moreAreComing`, it returns none until tests of one transform length fill all lanes.
+ * waste too much work. If `moreAreComing`, it returns none until tests with the oldest one's transform length fill all lanes.
  */
 export function chooseGroup(tests: readonly TestTask[], lanes: number, moreAreComing: boolean): readonly TestTask[] {
 	const [first] = tests;

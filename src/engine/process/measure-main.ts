@@ -1,5 +1,4 @@
-// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back rows of results, and exits. It
-// also exits if its parent does.
+// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back rows of results, and exits.
 import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { measureNsPerK } from "../factoring/trial-factoring.ts";
@@ -59,12 +58,12 @@ function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: re
 /** The transform lengths that torture() tests: from one that fits into the first-level cache to the one for the largest known prime. */
 const MIN_LENGTH = 1_024;
 const MAX_LENGTH = 7.5 * 2 ** 20;
-/** Each row takes about one second on a common machine. */
+/** A row is one kernel with one length. Each takes about one second on a common machine. */
 const ROW_NS = 1e9;
 const NS_PER_WORD = 3;
-/** The exponent is slightly below the maximum for the length. With this margin, a large rounding error can only be a hardware error. */
+/** The exponent is slightly below the maximum for the length. With this margin, a large rounding error points to a hardware error. */
 const EXPONENT_SHARE = 0.995;
-/** Rows are visited in steps of this size. It is coprime to their number, so every row gets its turn, and even a short run covers all sizes. */
+/** Rows are visited in steps of this size. It is coprime to their number, so a long run covers every row, and a short one a mix of sizes. */
 const STRIDE = 61;
 
 async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {

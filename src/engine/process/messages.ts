@@ -21,7 +21,7 @@ export type Order =
 export type WorkResult = engine.TestResult | engine.FactorResult | engine.ProofVerdict | engine.Certificate;
 
 export type Report =
-	/** Sent once, when the process can accept orders. */
+	/** Sent once, after a successful start-up. */
 	| ({ readonly type: "ready" } & engine.KernelReport)
 	| { readonly type: "progress"; readonly id: number; readonly progress: engine.FactorProgress }
 	| { readonly type: "overall"; readonly id: number; readonly progress: engine.OverallProgress }
@@ -39,7 +39,7 @@ export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "th
 	readonly saveIntervalMs: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;
-	/** How many compute processes have crashed so far. Each crash disables one risky feature (see CRASH_LIMITS in host/flags.ts). */
+	/** How many compute processes have crashed so far. Each of the first few disables one risky feature (see CRASH_LIMITS in host/flags.ts). */
 	readonly crashCount: number;
 }
 

@@ -1,5 +1,5 @@
 // The main loop of a compute process. It runs the queued tasks one after another, except that tests of small exponents are collected and run side by
-// side, one in each SIMD lane. Each task ends with exactly one report to the parent: result, aborted or failed.
+// side, one in each SIMD lane. A task ends with one report to the parent: result, aborted or failed.
 import { EngineError } from "../engine.ts";
 import { cpuSeconds, trySetPriority } from "../host/machine.ts";
 import { hasSave } from "../saves/saves.ts";
@@ -11,7 +11,7 @@ import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./messages.
 import { testGroup } from "./side-by-side.ts";
 import type { Task, Tasks } from "./tasks.ts";
 
-/** Runs tasks until none is left. It rejects only if there is a bug. */
+/** Runs tasks until none is left. It rejects only on an unexpected error, which ends the process. */
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(

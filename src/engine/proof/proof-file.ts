@@ -41,7 +41,7 @@ function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readon
 	const header: ProofHeader = {
 		hashSize: parseInRange(hashSize, "HASHSIZE", 32, 64),
 		power: parseInRange(power, "POWER", 1, MAX_POWER),
-		multiplicity: parseInRange(multiplicity, "POWER", 1, MAX_MULTIPLICITY),
+		multiplicity: parseInRange(multiplicity, "multiplicity", 1, MAX_MULTIPLICITY),
 		base: parseInRange(base, "BASE", 2, MAX_BASE),
 		number: new ProvedNumber(number),
 	};
@@ -90,7 +90,7 @@ export async function openProof(path: string) {
 	}
 }
 
-/** Generates the proof's "random" challenges. Each is a hash of everything before it, so the prover cannot choose it (the Fiat-Shamir heuristic). */
+/** Generates the proof's "random" challenges. Each is a hash of the residues before it, so the prover cannot choose it (the Fiat-Shamir heuristic). */
 export class Challenge {
 	#hash: Buffer;
 	readonly #bytes: number;

@@ -45,7 +45,7 @@ export class ProvedNumber {
 		if (!this.isMersenne && this.n > MAX_BIGINT_BITS)
 			throw new InvalidProofError(`numbers other than 2^p - 1 are checked up to ${MAX_BIGINT_BITS} bits, and ${excerpt} has more`);
 		if (this.factors < 1n || this.modulo(this.factors) !== 0n || this.factors.toString(2).length >= this.n)
-			throw new InvalidProofError("its known factors do not divide its number");
+			throw new InvalidProofError("its known factors do not divide its number, or are too large");
 	}
 
 	get isMersenne(): boolean {

@@ -81,7 +81,7 @@ export class Prover {
 		const { squarers, signal } = this.#context;
 		const squarer = await squarers.fastest(this.#exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
 		const length = squarer.transformLength;
-		// If the proof is invalid, the error may have been in building it. The second attempt uses other arithmetic.
+		// If the proof is invalid, the error may have been in building it. The second attempt uses a longer Fourier transform, if it uses one.
 		const proof =
 			(await this.#buildAndVerify(store, power, squarer)) ??
 			(await this.#buildAndVerify(store, power, squarers.different(this.#exponent, length, POWER_SLOTS)));
@@ -131,7 +131,7 @@ export class Prover {
 		return this.#log(`${existing} does not contain a proof of this test`);
 	}
 
-	/** If the file name contains the requested power, it is replaced by the power that the proof has. */
+	/** If the file name ends with the requested power, as in "-8.proof", that is replaced by the power that the proof has. */
 	#pathFor(power: number): string {
 		const { file } = this.#options;
 		const suffix = `-${this.#options.power}.proof`;

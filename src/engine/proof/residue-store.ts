@@ -2,7 +2,7 @@
 // proofPoints(), each in its own file. They are read only after the test has ended and been checked. If the test rolls back after an error or a
 // crash, it simply overwrites the later files.
 //
-// While the disk is full, a few residues wait in memory. After any other disk error there is no proof, but the test continues.
+// While the disk is full, a few residues wait in memory. If more pile up, or after any other disk error, there is no proof, but the test continues.
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { sync } from "../../platform/atomic-file.ts";
 import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { open, readFile, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 
-/** How many residues may wait for disk space. Each has up to 35 MB, and in a long test they are hours apart. */
+/** How many residues may wait for disk space. Each has up to 35 MB. */
 const MAX_PENDING = 8;
 
 interface ResidueStoreOptions {
@@ -56,7 +56,7 @@ export class ResidueStore {
 		this.#unlessFailed(() => this.#writePending());
 	}
 
-	/** Makes sure that all residues received so far survive a power failure. */
+	/** Makes the residues received so far survive a power failure, except for those that still wait for disk space. */
 	async flush(): Promise<void> {
 		this.#unlessFailed(() => this.#writePending());
 		try {

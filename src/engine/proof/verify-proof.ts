@@ -3,7 +3,7 @@
 //
 // The file claims that T squarings modulo a number N lead from a start value A to the final "residue" B. It supplies the value M in the middle. With
 // a pseudo-random challenge h, the two halves "fold" into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. After `power`
-// folds, the remaining squarings are simply done. A false proof passes with a probability of about 2^-64.
+// folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a false proof passes with a probability of about 2^-64.
 //
 // A failure could also be an error of this machine, so a proof that fails with the floating-point transform gets a second attempt with a longer one.
 import { createHash } from "node:crypto";
@@ -28,7 +28,7 @@ interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs"> 
 
 /** The approximate cost in squarings of raising a residue to a challenge. It is used for progress reports. */
 const POWER_SQUARINGS = 90;
-/** There is a pause whenever this many bits have been squared in total, which takes less than a tenth of a second. */
+/** There is a pause whenever this many bits have been squared in total, which typically takes less than a tenth of a second. */
 const STEP_BITS = 5e8;
 
 /** What the final residue says about the number, and why the proof is invalid, if it is. */

@@ -7,7 +7,7 @@ import { isSystemError } from "../../platform/file-error.ts";
 import { open, rm } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
-/** The last save of a finished test is kept this long. It answers repeated requests until the result is recorded elsewhere. */
+/** The last save of a finished test answers repeated requests until the result is recorded elsewhere. If nobody removes it, it expires after this time. */
 const MAX_RETENTION_MS = 30 * 24 * 3600 * 1000;
 /** A temporary file that is older than this was abandoned, even if a new process has reused the id of its writer. */
 const MAX_WRITE_MS = 60_000;
@@ -29,7 +29,7 @@ export async function removeFinishedSaves(folder: string, exponent: number): Pro
 	if ((await listSaves()).length === 0) await removeSaveFiles(join(folder, `M${exponent}-prp.save`));
 }
 
-/** A superseded save is kept this many times as long as it took to compute, in case the result that replaced it is wrong. */
+/** A superseded save is kept this many times as long as it took to compute (within the two limits), in case the result that replaced it is wrong. */
 const RETENTION_PER_WORK = 100;
 /** A superseded save is kept at least this long, so that tests that were running before a restart can resume from their saves. */
 const MIN_RETENTION_MS = 60_000;

@@ -24,11 +24,11 @@ export interface SequenceState {
 	readonly current: Point;
 	/** The last point that passed a check, or the start. */
 	readonly verified: Point;
-	/** Only for probable-prime tests (PRP). */
+	/** Only for the sequence of the probable-prime test (PRP). */
 	readonly gerbicz?: GerbiczState | undefined;
 	/** Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives `doneUpTo` from it. */
 	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
-	/** Only for the second stage of P-1: all primes up to this one are done. */
+	/** Only for the second stage of P-1: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
 }
 

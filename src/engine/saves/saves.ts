@@ -8,7 +8,7 @@ import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { rename, rm } from "../../platform/retrying-files.ts";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState } from "./save-file.ts";
 
-/** The result of a test that took less time than this is not worth a save: the test is simply repeated if necessary. */
+/** The result of a test that took less time than this is not worth a save, unless it is a prime: the test is simply repeated if necessary. */
 export const SHORT_TEST_SECONDS = 60;
 
 export function testsFolder(dataDir: string): string {

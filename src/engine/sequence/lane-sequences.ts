@@ -69,7 +69,7 @@ export class LaneSequences {
 		return squarings;
 	}
 
-	/** Checks that product = start * previousProduct^(2^blockLength) in every lane. This overwrites the squarer, so the tests cannot continue. */
+	/** Checks that product = start * previousProduct^(2^blockLength) in every lane. That overwrites the squarer and so ends the tests. LL always passes. */
 	check(): boolean {
 		if (this.#kind === "LL") return true;
 		const squarer = this.#squarer;

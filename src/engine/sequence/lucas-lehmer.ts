@@ -1,8 +1,8 @@
 // The Lucas-Lehmer test: with s(0) = 4 and s(i+1) = s(i)^2 - 2 modulo 2^p - 1, the number 2^p - 1 is prime if and only if s(p-2) = 0. For example,
 // p = 5 gives 4, 14, 8, 0, so 31 is prime.
 //
-// To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign, +1 or -1, which can be computed from s(i) and is -1
-// throughout a correct test. An error flips it with probability 1/2. The base class handles rollback and the random bit rotation ("shift").
+// To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign which can be computed from s(i), and after the
+// start it is never +1 in a correct test. An error makes it +1 with probability 1/2. The base class handles rollback and the random bit rotation ("shift").
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, jacobi } from "../integers/half-gcd.ts";

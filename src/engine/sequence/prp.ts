@@ -16,14 +16,14 @@ import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 import { Sequence, type SequenceOptions, type Unshifted, unshifted } from "./sequence.ts";
 
-/** Limits the work that an error can cost. */
+/** The approximate maximum distance between two checks. It limits the work that an error can cost. */
 const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
  * For N squarings between two checks, the best block length is L = sqrt(N * BLOCK_COST_RATIO). That minimizes the overhead: N / L multiplications
  * that each take as long as 12 squarings, plus a check that takes as long as 1.5 L.
  */
 const BLOCK_COST_RATIO = 12 / 1.5;
-/** A check pauses whenever it has squared this many bits in total, which takes less than a tenth of a second. */
+/** A check pauses whenever it has squared this many bits in total, which typically takes less than a tenth of a second. */
 const CHECK_STEP_BITS = 2e8;
 
 interface ProbablePrimeOptions extends SequenceOptions {

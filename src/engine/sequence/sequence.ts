@@ -47,7 +47,7 @@ export abstract class Sequence {
 		squarer.load(current.residue);
 	}
 
-	/** Whether the last point has been reached and checked. */
+	/** Whether the last point has been reached, and no check is due. */
 	get finished(): boolean {
 		return this.iteration === this.iterations && !this.checkDue;
 	}
@@ -97,7 +97,7 @@ function lowBits(residue: Uint8Array, bits: number): string {
 		.padStart(bits / 4, "0");
 }
 
-/** Turns the final residue of a test into its result. The number is prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. */
+/** Turns the final residue of a test into its result. A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. */
 export function residueResult(
 	{ residue: last, shift }: Unshifted,
 	details: History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">,

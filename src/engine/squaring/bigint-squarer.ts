@@ -1,5 +1,5 @@
 // Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact and slow, and simple enough to be checked by
-// reading. It is used for small exponents, for moduli other than 2^p - 1, and as the reference for the fast kernels.
+// reading. It is used for small exponents, for moduli other than 2^p - 1, as the reference for the fast code, and as a last resort.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { Digits, Product, Residue, Squarer } from "./squarer.ts";
 

@@ -1,46 +1,54 @@
-// Predicts the fastest "shape" for a Fourier transform of a given length, and lists the similar shapes that tune.ts measures against it. A shape
-// (transform/shape.ts) arranges the data as a matrix, and affects only the speed. Along the columns run a first stage of radix `points`, an optional
-// one of radix `oddRadix`, and `columnStages` of radix 4; they work on `groupColumns` columns at a time. Along the rows run `rowStages` of radix 4.
-// The "kernel" is the build of the transform's code, with vectors of `lanes` doubles. All constants here come from measurements.
+// Predicts the fastest "shape" for the Fourier transform with which the engine squares large numbers. It also lists the similar shapes that tune.ts times
+// against that prediction, and decides whether a transform is long enough for several threads. The numbers in this file come from measurements.
+//
+// A transform of `length` words (pieces of the number) arranges them as a matrix, and runs in stages: first along the columns, then along the rows. A shape
+// (transform/shape.ts) says how many stages go in each direction, and how many columns are processed together as a "group". All shapes of one length compute
+// the same thing, but use the caches differently. The best one also depends on the "kernel", the build of the transform's code for a certain SIMD width.
 import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
 /** Threads share the work by groups of columns. */
 const GROUPS_PER_THREAD = 4;
+/** Transforms above `cachedLength` do not fit the third-level cache. They are fastest with groups of `groupColumns` columns. */
+const AVX_512 = { cachedLength: 1.5 * 2 ** 20, groupColumns: NARROW_GROUP_COLUMNS };
+const OTHER_KERNELS = { cachedLength: 2 ** 20, groupColumns: 32 };
 
-/** Returns a shape that was within about 3 % of the fastest on the machines measured. */
+/** Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may be one that squares several numbers at once. */
 export function defaultShape(length: number, kernel: KernelName | LaneKernelName, threads = 1): Shape {
-	const { lanes, independentLanes } = variantOf(kernel);
-	const isAvx512 = isWide(lanes);
+	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
+	const isAvx512 = isWide(doublesPerVector);
+	const tuning = isAvx512 ? AVX_512 : OTHER_KERNELS;
+	const fitsCache = length <= tuning.cachedLength;
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
-	// Longer transforms do not fit the third-level cache, so their columns are processed in groups of a fixed width.
-	const isLong = length > (isAvx512 ? 1.5 : 1) * 2 ** 20;
-	const groupColumnsIfLong = isAvx512 ? NARROW_GROUP_COLUMNS : 32;
-	const bestRowStages = (stages: number, oddRadix: number): number => {
-		// Short transforms do all stages in the row pass.
-		if (stages <= 4) return stages;
-		// Two rows should fit the second-level cache.
-		if (isAvx512) return Math.min(stages - 1, isLong ? 5 : 6);
-		return Math.min(Math.max(stages - 2, oddRadix > 1 ? 5 : 4), 6);
+	const penalty = (shape: Shape): number => {
+		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
+		const bestGroupColumns = fitsCache ? shape.columns / groups : tuning.groupColumns;
+		const groupError = Math.abs(Math.log2(shape.groupColumns / bestGroupColumns));
+		// The weights rank the criteria: first avoid a slow start, then match the row stages, then the width of the groups.
+		return (!isAvx512 && startsSlowly(shape) ? 1_000 : 0) + 100 * rowStagesError + groupError;
 	};
-	const penalty = ({ points, oddRadix, columnStages, rowStages, columns, groupColumns }: Shape): number => {
-		const bestGroupColumns = isLong ? groupColumnsIfLong : columns / groups;
-		// Some lengths can start with radix 14, or with 8 and then 7. Without AVX-512, 14 is slower in long transforms, and 8 with 7 in short ones.
-		const isSlow = !isAvx512 && (length > 2 ** 16 ? points === 14 : points === 8 && oddRadix === 7);
-		// The weights rank the criteria: first avoid slow radices, then match the row stages, then the width of the groups.
-		return (
-			(isSlow ? 1_000 : 0) +
-			100 * Math.abs(rowStages - bestRowStages(columnStages + rowStages, oddRadix)) +
-			Math.abs(Math.log2(groupColumns / bestGroupColumns))
-		);
-	};
-	const [best] = shapesFor(length, lanes, independentLanes).toSorted((a, b) => penalty(a) - penalty(b));
+	const [best] = shapesFor(length, doublesPerVector, squaresSeveralNumbers).toSorted((a, b) => penalty(a) - penalty(b));
 	if (best === undefined) throw new RangeError(`no transform has ${length} words`);
 	return best;
 }
 
-/** The default shape, then those close to it: at most one column stage more or less, and groups at most four times as wide or as narrow. */
+/** How many of the shape's radix-4 stages should run along the rows. Each makes a row four times as long, and two rows should fit the second-level cache. */
+function bestRowStages({ columnStages, rowStages, oddRadix }: Shape, isAvx512: boolean, fitsCache: boolean): number {
+	const stages = columnStages + rowStages;
+	if (stages <= 4) return stages;
+	const max = isAvx512 && !fitsCache ? 5 : 6;
+	// With AVX-512, one stage is left for the columns. Otherwise two are, if the rows still get 4 (5 if the shape has an extra stage of odd radix).
+	const wanted = isAvx512 ? stages - 1 : Math.max(stages - 2, oddRadix > 1 ? 5 : 4);
+	return Math.min(wanted, max);
+}
+
+/** Some lengths can start with a stage of radix 14, or with radix 8 and then 7. Without AVX-512, 14 is slower in long transforms, 8 and 7 in short ones. */
+function startsSlowly({ length, points: firstRadix, oddRadix }: Shape): boolean {
+	return length > 2 ** 16 ? firstRadix === 14 : firstRadix === 8 && oddRadix === 7;
+}
+
+/** The default shape, then those close to it: at most one column stage more or less, and at most four times as many or as few groups. */
 export function candidateShapes(length: number, kernel: KernelName, threads: number): Shape[] {
 	const standard = defaultShape(length, kernel, threads);
 	const isSimilar = (shape: Shape) =>

@@ -19,9 +19,9 @@ export interface PlanEntry {
 	readonly columnStages: number;
 	readonly groupColumns: number;
 	readonly msPerIteration: number;
-	/** Other programs disturbed the measurement: the next process repeats it. */
+	/** Other programs disturbed the measurement: a later process may repeat it. */
 	readonly wasBusy?: true;
-	/** Two measurements in a row chose this shape. A wrong choice could slow down months of tests by a quarter. */
+	/** Two measurements in a row chose this shape, so it is not measured again. One is not enough: a wrong choice could slow tests by a quarter. */
 	readonly isSettled?: true;
 }
 
@@ -46,7 +46,7 @@ export class PlanFile {
 		this.#plan = (await this.#readAllPlans())[this.#key] ?? [];
 	}
 
-	/** Adds an entry and merges the plan into the file. If two processes write at the same time, one entry is lost and measured again. */
+	/** Adds an entry and merges the plan into the file. If two processes write at the same time, an entry may be lost and measured again. */
 	async add(entry: PlanEntry): Promise<void> {
 		this.#plan = withEntry(this.#plan, entry);
 		if (this.#path === undefined) return;

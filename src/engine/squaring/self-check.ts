@@ -1,6 +1,6 @@
 // Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares large numbers, and the fast ones rely on
-// experimental features of V8 and Node. So before a kernel is first used with a given shape (arrangement of the data), it does a small computation,
-// and every bit of the result is compared with BigInt.
+// experimental features of V8 and Node. So before a compute process uses a kernel and a shape (arrangement of the data) for real work, they do a small
+// computation, and every bit of the result is compared with BigInt.
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
 import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
@@ -101,8 +101,9 @@ function codePathKey(shape: Shape): string {
 /** Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them. Some kernels hold one residue in each SIMD lane. */
 function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, multipliesPolynomials: boolean): boolean {
 	const exponent = 2 * Math.floor((BITS_PER_WORD * shape.length) / 2) + 1;
+	const slots = 2;
 	const residueCount = shape.independentLanes ? shape.lanes : 1;
-	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, 2));
+	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, slots));
 	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". These shifts put it into an odd word of the number in the first squaring, and an even one
 	// in the second. Both are far from word 0, whose roots of unity are all 1.
 	const oddWord = 2 * Math.floor(shape.length / 5) + 1;
@@ -114,7 +115,7 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 		exponents: references.map(() => exponent),
 		shape,
 		kernel,
-		slots: 2,
+		slots,
 		coefficients: multipliesPolynomials ? RESULT_SLOTS.length : 0,
 	});
 	try {

@@ -46,7 +46,7 @@ const MIN_TUNING_MS = 100;
 const TUNING_SHARE = 0.01;
 /** The duration of the quick timing in msPerIteration(), which is used only for estimates. */
 const QUICK_TIMING_MS = 5;
-/** How often one process measures a length, if no two results in a row agree. */
+/** One process measures a length at most this often, even if no two results in a row agree. */
 const MAX_MEASUREMENTS = 4;
 /** The approximate time of a squaring, per word of the transform. */
 const NS_PER_WORD = 2.5;
@@ -101,7 +101,7 @@ export class SquarerSource {
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
-	/** Measures shapes until two measurements in a row agree, as long as this takes only a small share of the requested squarings. */
+	/** Measures shapes a few times, until two measurements in a row agree, as long as this takes only a small share of the requested squarings. */
 	async #tune(exponent: number, length: number, pause: Pause): Promise<void> {
 		for (;;) {
 			const known = this.#options.plans.find(length, this.#options.threads);
@@ -128,7 +128,7 @@ export class SquarerSource {
 		return ms;
 	}
 
-	/** The maximum number of slots that fit into the allowed memory, found by binary search. */
+	/** The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search. */
 	slotsFor(exponent: number): number {
 		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
 		let fitting = 0;
@@ -140,7 +140,7 @@ export class SquarerSource {
 		return fitting;
 	}
 
-	/** Whether the slots fit with every length that may be used. More slots allow longer polynomials, which need a longer transform. */
+	/** Whether the slots fit with every length that fastest() may choose. More slots allow longer polynomials, which need a longer transform. */
 	#fits(exponent: number, slots: number): boolean {
 		const coefficients = Math.ceil(slots / SLOTS_PER_COEFFICIENT);
 		const shortest = this.#lengthFor(exponent);
@@ -155,7 +155,7 @@ export class SquarerSource {
 
 	/**
 	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer transform. After a failed check it tries a fresh
-	 * copy first, then another kernel, then longer transforms.
+	 * copy first, then another kernel, then longer transforms. BigInt is the last resort for small exponents, and is never replaced.
 	 */
 	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
@@ -163,13 +163,13 @@ export class SquarerSource {
 		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) return new BigIntSquarer(exponent, slots);
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
-		// Only WebAssembly kernels support all lengths, so machine code is never the second spec.
+		// Only WebAssembly kernels support all lengths, so machine code is never the second choice.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
 		return this.#create(exponent, { length: isNextKernel ? length : nextLength(length), slots, coefficients, kernel: other });
 	}
 
-	/** Returns a squarer with the next longer transform. It will not make the same errors, so it can confirm a result. */
+	/** Returns a squarer to confirm a result. Where possible it has the next longer transform, which is unlikely to make the same errors. */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
 		return this.#create(exponent, { length: nextLength(transformLength), slots });
 	}
@@ -179,7 +179,7 @@ export class SquarerSource {
 	}
 
 	#lengthFor(exponent: number, coefficients = 0): number {
-		// A coefficient of a product is a sum of up to this many products, because the shorter polynomial has at most half of the coefficients.
+		// A coefficient of a product is a sum of up to about this many products, because the shorter polynomial has at most about half the coefficients.
 		const products = Math.max(1, coefficients / 2);
 		try {
 			return lengthFor(exponent, this.#options.kernels.first, products);
@@ -188,7 +188,7 @@ export class SquarerSource {
 		}
 	}
 
-	/** The kernels to measure for this length. If the first kernel was chosen by name or is machine code, it is the only one. */
+	/** The kernels to measure for this length. If the first kernel supports it and was chosen by name or is machine code, it is the only one. */
 	#kernelsToMeasure(length: number): readonly KernelName[] {
 		const { kernels, isNamed = false } = this.#options;
 		const capable = kernels.usable.filter((kernel) => supportsLength(kernel, length));

@@ -2,7 +2,7 @@
 // may also have numbered "slots" that store other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer the fast
 // one, based on a floating-point Fourier transform. Both must agree in every bit.
 
-/** A residue in the internal format of a squarer. Only the squarer that created it can read it. */
+/** A residue in the internal format of a squarer. Another squarer may use another format. */
 export type Digits = Int32Array;
 
 /** A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less time and memory than the BigInt. */
@@ -39,7 +39,6 @@ export interface Squarer {
 	squareMinusTwo(count: number, shift: number): number;
 	/** x := x * y. */
 	multiply(digits: Digits): void;
-	/** The number of slots. */
 	readonly slots: number;
 	/** Stores x in a slot. */
 	keep(slot: number): void;

@@ -1,6 +1,6 @@
 // The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It splits a number into words and squares it with a
 // floating-point Fourier transform: the weighted transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this file
-// converts between its words and bytes or BigInts. Results are exact as long as takeRoundOff() stays below 0.4. All methods block.
+// converts between its words and bytes or BigInts. Results can be trusted as long as takeRoundOff() stays below 0.4. All methods block.
 import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";
@@ -96,10 +96,7 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 }
 
-/**
- * Squares several residues at once, each modulo a different 2^p - 1, one in each SIMD lane. This increases the throughput but not the speed of a
- * single test. All residues have the same transform length. The methods correspond to those of Squarer.
- */
+/** Squares several residues at once, one in each SIMD lane, each modulo its own 2^p - 1. They share one transform length. The methods follow Squarer. */
 export class LaneSquarer extends Transform {
 	readonly exponents: readonly number[];
 

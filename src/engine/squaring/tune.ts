@@ -73,7 +73,7 @@ export function timeSquarer(squarer: Squarer, ms: number, totals = { wallMs: 0, 
 		totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;
 		return tookMs / count;
 	};
-	// Starts the helper threads.
+	// The first squaring starts the helper threads, if any, so it is not timed.
 	squarer.square(1);
 	let latestMs = timeRun(1);
 	const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);

@@ -1,6 +1,6 @@
 // Everything that a compute process does to test one number 2^p - 1: it searches for a factor, runs the primality test from the start or from a save
-// (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). An apparent prime is
-// confirmed by a second, independent LL run with another transform length.
+// (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an apparent
+// prime is confirmed by a second, independent LL run, with a longer Fourier transform if it uses one.
 import {
 	EngineError,
 	type FactoredResult,
@@ -33,7 +33,7 @@ export interface TestContext extends FactoringContext {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/** Smaller exponents are tested within seconds, so their overall progress is not reported. */
+/** Smaller exponents are tested within seconds, so this class does not report their overall progress. */
 const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
 /** If none of this many further runs agrees with an earlier one, the machine is considered unreliable. */
 const MAX_CONFIRMATIONS = 5;
@@ -43,7 +43,7 @@ interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
 	readonly squarer: Squarer;
-	/** Appended to the name of this run's saves. It is empty for the first run of a full test. */
+	/** Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a full test. */
 	readonly suffix: string;
 	readonly isConfirmation?: true;
 }
@@ -56,7 +56,7 @@ export class ExponentTest {
 	/** False if only the first squarings were requested. There is then no factoring and no proof. */
 	readonly #isFullTest: boolean;
 	readonly #estimate: ProgressEstimate | undefined;
-	/** The saves of all runs so far, which are removed together at the end. */
+	/** The saves of all runs so far, which are removed together at the end of a short test. */
 	readonly #stores: SaveStore[] = [];
 	#prover: Prover | undefined;
 
@@ -108,7 +108,7 @@ export class ExponentTest {
 		// An earlier request may have stored residues for a proof that is no longer wanted.
 		if (this.#prover === undefined && this.#isFullTest && this.#kind === "PRP" && dataDir !== null)
 			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
-		// The final save of a long test stays on disk, so that its result cannot be lost.
+		// The final save of a long test or an unconfirmed prime stays on disk, so that its result cannot be lost.
 		if (result.seconds < SHORT_TEST_SECONDS && !isUnconfirmed) for (const store of this.#stores) await store.remove();
 		if (factorFirst && this.#isFullTest) await factoring.removeProgress(exponent);
 		return { ...result, ...(proof === undefined ? {} : { proof }), ...(isUnconfirmed ? { isUnconfirmed } : {}) };

@@ -1,5 +1,4 @@
-// Combines the progress of a test's stages (factoring, the test itself, and the second run that confirms a prime) into one completed share and one
-// estimate of the remaining time.
+// Combines the progress of a test's stages (factoring, the test itself, the run that confirms a prime) into one completed share and one remaining time.
 import type { OverallProgress, Stage } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
