@@ -12,7 +12,7 @@ import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 import { CommandError } from "./shutdown.ts";
 
-/** The network starts with this many nodes of gimps-node itself, so that every student's node has a neighbour that works. */
+/** The network starts with this many nodes of gimps-node itself, so that students' nodes can be given a neighbour that works. */
 const BUILT_IN_NODES = 3;
 
 const CLASS_OPTIONS = optionGroup("Class:", {
@@ -72,8 +72,8 @@ async function teach(config: Config<typeof CLASS_OPTIONS>): Promise<void> {
 		const earlierIds = (await classroom.restore()).filter((id) => id < basePort + MAX_CLUSTER_NODES);
 		for (let id = basePort + BUILT_IN_NODES; id <= Math.max(...earlierIds); id++) cluster.addStopped();
 		cluster.lesson = () => ({ invitation, students: classroom.students });
-		await classroom.open(port).catch(() => {
-			throw new CommandError(`port ${port} is in use: give another with --port`);
+		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
+			throw new CommandError(`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: give another with --port`);
 		});
 		return classroom;
 	};

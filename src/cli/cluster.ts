@@ -20,7 +20,7 @@ import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
 
-/** The range for the HTTP ports of the nodes. It lies below the system's ephemeral ports, so that no outgoing connection can take one of them. */
+/** The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do not take them. */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
 /** Enough for the longest line of a student's node (64 KiB), quoted as JSON in a message to the class. */
 const MAX_STUDENT_LINE_BYTES = 262_144;
@@ -53,7 +53,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 });
 
 /**
- * Starts a cluster, which runs until a signal stops it or its search is done. nodeOptions: passed on to each node. command: starts a node of another
+ * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to each node. command: starts a node of another
  * program; empty if all nodes run gimps-node. openClass: lets students add their nodes (see class.ts).
  */
 export async function runCluster(
@@ -70,26 +70,25 @@ export async function runCluster(
 	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
 	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
 		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
-		const { port: id, peers, isOurs } = member;
+		const { port: id, peers, isOurs: isBuiltIn } = member;
 		programs.makeReachable(id);
 		const studentProgram = classroom?.start(id, peers, events);
-		const program = studentProgram ?? programs.start(isOurs ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
+		const program = studentProgram ?? programs.start(isBuiltIn ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
 		return asNodeProcess(member, program, programs.relay);
 	};
-	const httpPorts = await freeHttpPorts(config);
 	const cluster = new Cluster(config, {
-		firstHttpPort: httpPorts,
+		firstHttpPort: await freeHttpPorts(config),
 		start: startNode,
-		onNodeAdded: (node) => http.nodes.add(node),
+		onNodeAdded: (node) => dashboard.nodes.add(node),
 		onAllDone: requestStop,
 	});
 	const classroom = programs === null ? undefined : await openClass?.(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
-	const http = await startDashboard(config, cluster);
-	const visitors = await openVisitors(config, cluster, http.nodes, classroom);
-	if (visitors !== undefined) http.visitors = visitors.list;
-	const output = await openOutput(config, { cluster, http, onQuit: requestStop });
+	const dashboard = await startDashboard(config, cluster);
+	const visitors = await openVisitors(config, cluster, dashboard.nodes, classroom);
+	if (visitors !== undefined) dashboard.visitors = visitors.list;
+	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop });
 	warn = (text) => output.report(text, "warn");
 
 	// 3. Prepare the shutdown, and start the nodes.
@@ -99,7 +98,7 @@ export async function runCluster(
 			() => `results in ${classroom.resultsFile}`,
 			(error: Error) => `the results could not be written: ${error.message}`,
 		);
-		await Promise.all([http.close(), visitors?.close(), cluster.close()]);
+		await Promise.all([dashboard.close(), visitors?.close(), cluster.close()]);
 		output.close(lastSentence);
 		if (results !== undefined) process.stderr.write(`${results}\n`);
 	};
@@ -112,10 +111,10 @@ export async function runCluster(
 		await close();
 		throw error;
 	});
-	classroom?.admitStudents(() => http.history.all.finds);
+	classroom?.admitStudents(() => dashboard.history.all.finds);
 }
 
-/** Returns the command that runs gimps-node among other programs. The cluster rewrites ids in their messages, so --search alone turns off signing. */
+/** Returns the command that runs gimps-node among other programs. The cluster rewrites ids, which breaks signatures, hence --search alone. */
 export function builtInNodeCommand(nodeOptions: ReadonlyMap<string, string>): string[] {
 	const overrides = { port: "{port}", peers: "{peers}", search: "alone", workers: "0" };
 	const options = { "log-level": "error", ...Object.fromEntries(nodeOptions), ...overrides };
@@ -130,17 +129,17 @@ async function openPrograms(config: ClusterConfig, warn: (text: string) => void)
 	return programs;
 }
 
-/** Opens the live view if stdout is a terminal that can show it. Otherwise the nodes' logs go to stdout, and messages of the cluster to stderr. */
-async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cluster" | "http" | "onQuit">): Promise<ClusterOutput> {
-	const dashboard = view.http.url.replace("127.0.0.1", "localhost");
+/** Opens the live view if stdout can show it and JSON is not wanted. Otherwise the nodes' logs go to stdout, and messages of the cluster to stderr. */
+async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">): Promise<ClusterOutput> {
+	const dashboardUrl = view.dashboard.url.replace("127.0.0.1", "localhost");
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("./terminal/live-view.ts");
-		return openLiveView({ ...view, dashboard, paint, staleAfterSeconds: config["stale-after"] / 1_000 });
+		return openLiveView({ ...view, dashboardUrl, paint, staleAfterSeconds: config["stale-after"] / 1_000 });
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
-	process.stderr.write(`dashboard: ${dashboard}\n`);
+	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
 	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors)}\n`);
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),

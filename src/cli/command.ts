@@ -34,7 +34,7 @@ export function defineCommand<Table extends Options, Args>(options: Table, defin
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 	for (const [name, option] of Object.entries(table)) yargs.option(name, toYargsOption(option));
 	const [first] = Object.keys(table);
-	return first === undefined ? yargs : yargs.epilogue(`Each option can also be set in the environment, as in ${environmentName(first)}.`);
+	return first === undefined ? yargs : yargs.epilogue(`Most options can also be set in the environment, as in ${environmentName(first)}.`);
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {
@@ -44,7 +44,7 @@ function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[str
 	return { ...common, type: "string", coerce: (text: unknown) => (text === "" ? bareValue : text) };
 }
 
-/** A boolean option for a command's builder. */
+/** A boolean option that exists only on the command line, for a command's builder. */
 export function switchOption(describe: string) {
 	return { type: "boolean", default: false, describe } as const;
 }

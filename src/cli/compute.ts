@@ -1,6 +1,6 @@
 // The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for a factor), verify (check the proof that a PRP test
 // was done correctly), and certify (do the squarings that GIMPS's server needs to verify such a proof). Each prints its result as a GIMPS JSON line on
-// stdout, and progress on stderr. All but verify save their state when they are interrupted, and resume when the same command is run again.
+// stdout, and progress on stderr. All but verify write save files, from which the same command resumes after an interruption.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";

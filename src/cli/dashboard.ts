@@ -1,4 +1,4 @@
-// The command dashboard: shows nodes that run elsewhere on one web page. It never starts or stops them.
+// The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop their processes.
 import { CLUSTER_OPTIONS, NODE_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoots } from "../config/values.ts";

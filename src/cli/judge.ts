@@ -1,5 +1,5 @@
 // The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and prints the report on stdout. The checks are grouped into
-// levels of increasing difficulty. The exit code is 0 if all of them pass. All processes that it starts are stopped, even if it is interrupted.
+// levels of increasing difficulty. The exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
 import { NODE_OPTIONS } from "../config/options.ts";
 import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
@@ -75,7 +75,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		if (!argv.json) {
 			const count = checks.length === 1 ? "1 check" : `${checks.length} checks in parallel`;
 			const usual = USUAL_SECONDS[config.check === null ? config.level : CHECKS[config.check].part];
-			process.stderr.write(`running ${count}: about ${usual} s, and at most two minutes if many fail\n`);
+			process.stderr.write(`running ${count}: about ${usual} s, and up to about two minutes if many fail\n`);
 		}
 		let finished = 0;
 		let isSlow = false;
@@ -121,7 +121,7 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 	process.exitCode = passed ? 0 : 1;
 }
 
-/** For a failed check, the report shows the conversation: the messages between the node and the judge. Its beginning shows what went wrong. */
+/** For a failed check, the report shows the conversation: the messages between the node and the judge. Only its beginning is printed. */
 const MAX_SHOWN_ENTRIES = 12;
 const MAX_SHOWN_CHARACTERS = 200;
 const MAX_OUTPUT_LINES = 12;

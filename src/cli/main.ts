@@ -1,5 +1,5 @@
-// The entry point of the command line: parses the arguments with yargs, runs the command, and turns errors into one-line messages.
-// Results go to stdout, everything else to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted.
+// The entry point of the command line: parses the arguments with yargs, runs the command, and turns expected errors into one-line messages.
+// Results, logs and the help go to stdout; progress and errors go to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted before a result.
 import type { Argv } from "yargs";
 import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
@@ -117,7 +117,7 @@ function normalizeOption(arg: string): string {
 	return name !== undefined && optionNames.includes(toKebabCase(name)) ? `--${toKebabCase(name)}${value}` : arg;
 }
 
-/** Finds the errors that yargs does not detect. */
+/** Finds errors that yargs does not detect, and reports ignored environment variables. */
 function checkArguments(argv: Parsed["argv"]): void {
 	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0])))
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);

@@ -1,4 +1,4 @@
-// The commands key and dht, for private networks. key writes a new network key to a file that only its owner can read, and never overwrites a file.
+// The commands key and dht, for private networks. key writes a new network key to a file that (on Unix) only its owner can read, and never overwrites a file.
 // dht runs a bootstrap node of a distributed hash table, through which nodes with --join find each other. It learns their addresses, but cannot read their messages.
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
@@ -52,20 +52,21 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	builder: (yargs) => yargs.example("$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"),
 	handler: async ({ port, host }) => {
 		let address = host ?? reachableAddress();
-		let close = await openBootstrapNode(address, port, host === null);
+		const isDetected = host === null;
+		let close = await openBootstrapNode(address, port, isDetected);
 		let isStopping = false;
 		onStopSignal(() => {
 			isStopping = true;
 			void close().then(() => process.exit(0));
 		});
-		if (host !== null) return;
+		if (!isDetected) return;
 		for (;;) {
 			await sleep(ADDRESS_CHECK_INTERVAL_MS);
 			const current = ownAddresses();
 			if (isStopping || current[0] === undefined || current.includes(address)) continue;
 			await close();
 			address = current[0];
-			close = await openBootstrapNode(address, port, true);
+			close = await openBootstrapNode(address, port, isDetected);
 		}
 	},
 });

@@ -1,5 +1,5 @@
 // The command results: prints the results in a node's database as GIMPS JSON lines. It can be used while the node is running.
-// Results are stored in batches, each signed with the key of the node that published it. By default only those of trusted keys are printed.
+// Results are stored in batches, each signed with the key of the node that published it. By default only its own and trusted keys' are printed.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -23,7 +23,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	id: { ...NODE_OPTIONS.id, help: "id of the node, if it was started with --id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
-	all: flagOption("print the results of untrusted keys as well"),
+	all: flagOption("print the results of untrusted and rejected keys as well"),
 	mine: flagOption("print only the results of this node"),
 });
 
@@ -39,7 +39,7 @@ export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
 			.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"),
 	handler: async (config, argv) => {
 		checkRange(config);
-		// The port has a default, so only the command line shows whether the user gave one.
+		// The port has a default, so `config` does not show whether the user gave one.
 		const isNodeSpecified = "port" in argv || config.id !== null;
 		await print(config, findDatabaseFolder(config, isNodeSpecified));
 	},

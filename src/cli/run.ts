@@ -1,5 +1,5 @@
 // The command run: runs one node (daemon/daemon.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
-// cleanly. A cluster starts each of its nodes with this command, and exchanges messages with it over an IPC channel.
+// cleanly. A cluster of gimps-node processes starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import type { Daemon } from "../daemon/daemon.ts";
@@ -102,7 +102,7 @@ function remediesFor({ port }: NodeConfig) {
 	return { ...remedies, port: suggestBasePort(port), http: restart, host: restart, "http-host": restart, "data-dir": anotherFolder };
 }
 
-/** Explains an error of the operating system or of the database. Rethrows any other error: it is a bug, and its stack trace is needed. */
+/** Explains an error of the operating system or the database, or a missing package. Rethrows other errors, so that their stack trace is shown. */
 function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): string {
 	const { name, code, syscall, message } = error;
 	const remedies = remediesFor(config);

@@ -33,7 +33,7 @@ export function installProcessHandlers(): void {
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 }
 
-/** Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`, and when the terminal is closed, unless the command runs under nohup. */
+/** Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`. Unless the command runs under nohup, closing the terminal calls it too. */
 export function onStopSignal(handler: () => void): void {
 	for (const signal of ["SIGINT", "SIGTERM", "SIGBREAK"] as const) process.on(signal, handler);
 	if (!survivesHangUp) process.on("SIGHUP", handler);
@@ -62,7 +62,7 @@ function doesAncestorIgnoreHangUp(): boolean {
 
 /**
  * Runs work that the user can interrupt. The first Ctrl-C aborts the signal; the work should then save its state and reject with the signal's reason, and
- * this function returns undefined and sets the exit code to 130. A second Ctrl-C exits at once, leaving the compute processes to finish saving.
+ * this function returns undefined and sets the exit code to 130. A later Ctrl-C exits at once, leaving the compute processes to finish saving.
  */
 export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise<T>, slowExitMessage?: string): Promise<T | undefined> {
 	const interrupt = new AbortController();
@@ -95,7 +95,7 @@ export function exitOnOutputError(error: NodeJS.ErrnoException): void {
 	process.exit(1);
 }
 
-/** Keeps the process running if nobody reads its output or the disk is full. For long-running commands that write their results to files. */
+/** Keeps the process running if nobody reads its output or the disk is full. For long-running commands that also write to files. */
 export function ignoreOutputErrors(): void {
 	process.stdout.off("error", exitOnOutputError);
 	for (const stream of [process.stdout, process.stderr]) stream.on("error", ignoreClosedPipe);

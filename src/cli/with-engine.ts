@@ -1,5 +1,5 @@
 // Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The engine saves its state when the user presses Ctrl-C.
-// The data folder is locked while the engine runs, so that two processes never use the same save file.
+// Unless the task is read-only, the data folder is locked while the engine runs, so that two processes never use the same save file.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
@@ -13,7 +13,7 @@ export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	readonly dataDir: string;
 	/** The option that chooses the folder, for the error message if it is locked. Default: --data-dir. */
 	readonly folderOption?: string;
-	/** Set for tasks without save files, which need no lock. */
+	/** Set for tasks without save files. */
 	readonly isReadOnly?: true;
 }
 

@@ -1,5 +1,5 @@
-// The options of the commands run and cluster. For each option, a table gives the help text, the default (`fallback`) and the parser (`read`); the types
-// NodeConfig and ClusterConfig are derived from these tables. The functions at the end reject combinations of options that cannot work.
+// The options of the commands run and cluster. For each option, a table gives the help text, any default (`fallback`) and the parser (`read`); the types
+// NodeConfig and ClusterConfig are derived from these tables. checkNode() and checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
@@ -23,7 +23,7 @@ const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as cons
 /** The network that --join without a name joins. */
 export const PUBLIC_NETWORK = "public";
 export const MAX_CLUSTER_NODES = 64;
-/** With --searchers, the nodes that do not search start at least this far above --base-port, which leaves ports in between for users' own nodes. */
+/** With --searchers, the nodes that do not search start at least this far above --base-port. Any gap is for users' own nodes. */
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */
 const COMMON_OPTIONS = "nodes base-port port peers host advertise join name workers from to exit-when-done http data-dir log-level config";
@@ -33,7 +33,7 @@ const visitors = { help: "port of a page that lets browsers on your network join
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
-/** Options that a cluster passes on to each of its nodes. */
+/** The options of both commands. A cluster passes them on to its gimps-node processes, except --config. */
 export const SHARED_OPTIONS = {
 	workers: { help: "compute processes; all: one per core; 0: the node does not search", fallback: "1", read: parse.workerCount(0) },
 	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },
@@ -56,7 +56,11 @@ export const SHARED_OPTIONS = {
 		fallback: "auto",
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
-	"prove-above": { help: "make a proof if a PRP test takes more seconds than this", fallback: "60", read: parse.integer(0, 1e9) },
+	"prove-above": {
+		help: "in a shared search, make a proof if a PRP test takes more seconds than this",
+		fallback: "60",
+		read: parse.integer(0, 1e9),
+	},
 	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
 	"double-check": {
 		help: "share of results that all nodes together test again, from 0 to 1",
@@ -101,7 +105,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	relay: { help: "with --join: relay messages between nodes that cannot reach each other directly", isFlag: true, read: parse.flag },
 	links: { help: "how many peers to connect to; other peers can connect as well", fallback: String(DIALLED_LINKS), read: linkCount },
 	name: { help: "display name; default: a mathematician's name, or with --join this computer's name", read: parse.nodeName },
-	id: { help: "number that identifies the node to its peers; default: its port", read: parse.integer(0, Number.MAX_SAFE_INTEGER) },
+	id: { help: "without --join: number that identifies the node; default: its port", read: parse.integer(0, Number.MAX_SAFE_INTEGER) },
 	respond: {
 		help: "TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program",
 		read: parse.path,
@@ -119,7 +123,7 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 	nodes: { help: "number of nodes", fallback: "4", read: parse.integer(1, MAX_CLUSTER_NODES) },
 	listeners: { help: "how many nodes do not search, but only check and forward primes", fallback: "0", read: nodeCount },
 	searchers: { help: "how many nodes search; they have the first ports; default: all but the --listeners", read: nodeCount },
-	links: { help: "approximate number of connections per node; default: each connects to 8 others", read: linkCount },
+	links: { help: "approximate number of connections per node; default: each connects to up to 8 others", read: linkCount },
 	ours: { help: "with -- COMMAND: how many nodes run this program instead of COMMAND", fallback: "0", read: nodeCount },
 	"base-port": {
 		help: "port of the first node; the other nodes take the ports after it",

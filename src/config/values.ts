@@ -1,5 +1,5 @@
-// Parsers for the values of options, which the option tables refer to. Each takes a text and returns the value. For a bad text it throws an Error such as
-// "must be a number from 0 to 1", to which reading.ts adds the name of the option.
+// Parsers for the values of options, which the option tables refer to. A parser takes a text and returns the value. For a bad text it throws an Error
+// such as "must be a number from 0 to 1", to which reading.ts adds the name of the option. Functions such as integer(min, max) create a parser.
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
@@ -51,7 +51,7 @@ export function oneOf<T extends string>(values: readonly T[]): (text: string) =>
 /** The ways to write the home folder that a shell or cmd.exe would expand. */
 const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[/\\])/;
 
-/** Parses a path. Quotes and the home folder are handled here because no shell does that for config files, services, or --dir=~/x. */
+/** Parses a path. Quotes are removed and the home folder is expanded here, because no shell does that for config files, services, or --dir=~/x. */
 export function path(text: string): string {
 	const unquoted = withoutQuotes(text);
 	// Earlier releases created a folder literally called ~, and its data must still be found.
@@ -125,7 +125,7 @@ export function networkName(text: string): string {
 	return text.normalize();
 }
 
-/** Parses the name of a node, a user or a computer. */
+/** Parses the name of a node, a user or a computer, and truncates it to 64 characters. */
 export function nodeName(text: string): string {
 	return printableName(text, 64);
 }
@@ -142,7 +142,7 @@ export function networkKey(file: string): NetworkKey {
 	return key;
 }
 
-/** Reads a text file in any encoding that editors use: UTF-8, or on Windows UTF-16 or Windows-1252, with or without a byte-order mark. */
+/** Reads a text file in the encodings that editors commonly use: UTF-8, or on Windows UTF-16 or Windows-1252, with or without a byte-order mark. */
 export function readTextFile(file: string): string {
 	const bytes = readFileSync(file);
 	try {

@@ -1,10 +1,10 @@
-// Parses the lines of worktodo.txt. Each line is an assignment: a piece of work that GIMPS's server has handed out. For example,
+// Parses the lines of worktodo.txt. Most lines are assignments: pieces of work that GIMPS's server has handed out. For example,
 //
 //   PRP=0123456789ABCDEF0123456789ABCDEF,1,2,110527,-1,70,1
 //
 // has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend on the keyword. The kinds of work
 // are primality tests (LL, PRP), searches for factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of another
-// user's test. All variants of Prime95, PRPLL, Mlucas and AutoPrimeNet are accepted; a line that is not fully understood is refused with a reason. Pure.
+// user's test. It reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 
@@ -65,7 +65,7 @@ const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
 const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
 /** Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS". */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
-/** Every other line is a comment. A line that starts with a number or an id is probably an assignment that was copied incompletely. */
+/** A line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines that do not match are comments. */
 const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
 /** An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is an exponent. */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
@@ -111,7 +111,7 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 	}
 }
 
-/** The inverse of parseLine() for tests. It is used to note in a line how much factoring has been done. */
+/** Formats the assignment of a primality test as a line, for example to note in worktodo.txt how much factoring has been done. */
 export function formatLine({ keyword, aid, exponent, kind, tfBits = 0, testsSaved, bounds, hints }: TestAssignment): string {
 	const prefix = bounds === undefined || testsSaved === 0 ? "" : `B1=${bounds.b1}${bounds.b2 === 0 ? "" : `,B2=${bounds.b2}`};`;
 	const fields = kind === "LL" ? [exponent, tfBits, testsSaved === 0 ? 1 : 0] : [1, 2, exponent, -1, tfBits, testsSaved];
@@ -123,7 +123,7 @@ export function serverId({ aid = "" }: Assignment): string | undefined {
 	return /^[0-9a-f]{32}$/i.test(aid) ? aid : undefined;
 }
 
-/** Test=p,bits,done, where done is 0 if P-1 has not been run. */
+/** Test=p,bits,done, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run. */
 function parseLucasLehmer(keyword: keyof typeof TESTS_SAVED, { aid, hints, bounds, fields }: LineParts): TestAssignment {
 	const [p, bits, done] = atMost(3, isMersenne(fields) ? reduceToExponent(fields) : fields);
 	const testsSaved = done !== undefined && parseNumber(done, "field for P-1") === 0 ? TESTS_SAVED[keyword] : 0;
@@ -230,7 +230,7 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 	return bound;
 }
 
-/** Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so they are capped if too large, and dropped if unusable. */
+/** Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so numbers that are too large are capped, and unusable ones dropped. */
 function parseBoundsPrefix(text: string): Bounds | undefined {
 	const find = (name: string): number => parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
 	const bounds = { b1: Math.min(find("B1"), limits.MAX_B1), b2: Math.min(find("B2"), limits.MAX_B2) };

@@ -2,7 +2,7 @@
 // new assignments to worktodo.txt, and uploads results, proofs and progress. It is started through bin/start-autoprimenet.py, which adapts it to this program.
 //
 // AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork() makes the child exit, and the loop in start() runs a new
-// one. To spare the server, the child ignores such requests until it has run for a minimum time, which doubles for as long as no work arrives.
+// one. To spare the server, the child ignores such requests until it has run for a minimum time, which doubles, up to an hour, while no work arrives.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -21,7 +21,7 @@ const EXIT_WRONG_USAGE = 2;
 
 const MIN_BACKOFF_SECONDS = 30;
 const MAX_BACKOFF_SECONDS = 3_600;
-/** A busy server usually answers within two minutes. */
+/** The waits between the attempts of exchange(). */
 const RETRY_DELAYS_SECONDS = [10, 30, 60];
 
 /** Errors after which the same request may succeed later. The server's answers 40 (no work) and 43 to 48 (it refuses an assignment or a result) are final. */
@@ -102,12 +102,15 @@ export class AutoPrimeNet {
 		}
 	}
 
-	/** Runs AutoPrimeNet and returns its exit code. `seconds` is the minimum time; with 0 it exits after one exchange with the server. */
-	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
+	/** Runs AutoPrimeNet and returns its exit code, if it has one. It ignores requestWork() for minSeconds; with 0, it exits after one exchange. */
+	run(minSeconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
 		const { folder, flags, log } = this.#options;
 		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
-		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
+		const child = spawn(this.#python, [WRAPPER, String(minSeconds), VERSION, this.#file, ...args, ...extraArgs], {
+			env,
+			windowsHide: true,
+		});
 		for (const stream of [child.stdout, child.stderr])
 			createInterface(stream).on("line", (line) => {
 				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;

@@ -14,7 +14,7 @@ export function toByteString(text: string): ByteString {
 	return Buffer.from(text).toString("latin1");
 }
 
-/** Bytes that are not valid UTF-8 are decoded as Latin-1. */
+/** If the bytes are not valid UTF-8, all of them are decoded as Latin-1. */
 export function fromByteString(text: ByteString): string {
 	const bytes = Buffer.from(text, "latin1");
 	return isUtf8(bytes) ? bytes.toString() : text;

@@ -38,7 +38,7 @@ export async function withFileLock<T>(path: string, { signal, log }: FileLockOpt
 	}
 }
 
-/** Creates the lock as a hard link to a complete file, so that a killed process never leaves a lock without our name in it. */
+/** Where possible, creates the lock as a hard link to a complete file, so that a killed process does not leave a lock without our name in it. */
 function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);
 	if (isStale) rmSync(lock, { force: true });

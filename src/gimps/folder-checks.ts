@@ -14,15 +14,15 @@ import { Worktodo } from "./worktodo.ts";
 const PRPLL_LIST = /^worktodo-\d+\.txt$/;
 /** Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
 const SIMILAR_LIST = /^work[ _-]?to[ _-]?do(?!.*\.(lck|new)$)/i;
-/** A file that has not grown for this long is no longer being downloaded. */
+/** A file that has not changed for this long is assumed to be no longer downloading. */
 const DOWNLOAD_STALL_MS = 5_000;
 
-/** Whether worktodo.txt exists, even if only as a link to a missing file. */
+/** Also true if worktodo.txt is a link to a missing file. */
 function hasWorktodo(folder: string): boolean {
 	return lstatSync(join(folder, "worktodo.txt"), { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Returns a warning if the folder has lists of assignments that this program does not read. */
+/** Returns a warning if worktodo.txt is missing but a file has a similar name, or if PRPLL has moved assignments out of it. */
 export function ignoredListsWarning(folder: string): string | undefined {
 	const names = readdirSync(folder);
 	if (!hasWorktodo(folder)) {
@@ -35,7 +35,10 @@ export function ignoredListsWarning(folder: string): string | undefined {
 	return `${started} has work that PRPLL began, which gimps-node ignores: rename the file to worktodo.add if PRPLL is no longer running`;
 }
 
-/** Looks for the file with the number that a certificate squares. problem: why the file cannot be used yet. fingerprint: changes with the file. */
+/**
+ * A certificate verifies another user's proof by repeatedly squaring a start value, which is downloaded from GIMPS's server. This looks for that download.
+ * problem: why the file cannot be used yet. fingerprint: changes when the file does.
+ */
 export function findStartValue(folder: string, { exponent }: CertAssignment): { file: string; fingerprint: string; problem?: string } {
 	const file = join(folder, `M${exponent}.cert`);
 	const { size, mtimeMs = 0 } = statSync(file, { throwIfNoEntry: false }) ?? {};
@@ -70,8 +73,8 @@ export function checkLink(folder: string): void {
 /** Throws the system's error if files are not writable, for example after a run as root. */
 export function checkWritable(folder: string, dataDir: string): void {
 	const worktodo = join(folder, "worktodo.txt");
-	// A worktodo.txt that belongs to this user can be replaced, whatever its permissions are.
-	const isOurs = statSync(worktodo, { throwIfNoEntry: false })?.uid === process.getuid?.();
-	const written = [join(folder, "results.json.txt"), join(dataDir, "tests"), ...(isOurs ? [] : [worktodo])];
+	// A worktodo.txt that belongs to this user is replaced even if it is read-only.
+	const isOwnedByUser = statSync(worktodo, { throwIfNoEntry: false })?.uid === process.getuid?.();
+	const written = [join(folder, "results.json.txt"), join(dataDir, "tests"), ...(isOwnedByUser ? [] : [worktodo])];
 	for (const path of written) if (existsSync(path)) accessSync(path, constants.W_OK);
 }

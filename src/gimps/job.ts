@@ -1,8 +1,8 @@
 // Does the work that one line of worktodo.txt asks for (an assignment), and records its results in the folder. The workers in workers.ts call runJob().
 //
 // A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings that verify another user's proof),
-// or for a primality test. A test is preceded by both searches, because a factor makes it unnecessary. If it finds a prime, the result is written at
-// once, and the folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
+// or for a primality test. A factor makes a test unnecessary, so the searches that its line leaves open are done first. If a test finds a prime, the
+// result is written at once, and the folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
 import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofOptions, TestResult, WorkOptions } from "../engine/engine.ts";
 import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
 import { findStartValue } from "./folder-checks.ts";
@@ -25,7 +25,7 @@ export type EngineRequest<T> = (options: WorkOptions<FactorProgress>) => Promise
 
 interface Job extends JobDependencies {
 	readonly assignment: Assignment;
-	/** Runs a request to the engine. All requests go through this function, so that the worker can pause and stop them. */
+	/** Runs a request to the engine. All computations go through this function, so that the worker can pause and stop them. */
 	readonly compute: <T>(request: EngineRequest<T>) => Promise<T>;
 	/** Called once for each result: after it is recorded, or earlier if the disk is full or recording fails. */
 	readonly onResult: (result: GimpsResult) => void;
@@ -72,7 +72,7 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const { exponent, kind } = assignment;
 	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
 	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind);
-	// If the test has begun, the search for factors is already done.
+	// A test that has begun is resumed without a search for factors.
 	if (!hasSaveFile() && (await findFactor(job, assignment))) return;
 	const result = await test(job, assignment, { confirm: false });
 	const isUnconfirmed = "isUnconfirmed" in result;
@@ -80,7 +80,7 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
 }
 
-/** Continues trial factoring above 2^tfBits, and then runs P-1 unless testsSaved is 0. Returns whether a factor was found, which completes the line. */
+/** Continues trial factoring above 2^tfBits, if given, and then tries P-1 unless testsSaved is 0. Returns whether a factor was found. */
 async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignment): Promise<boolean> {
 	/** Without a factor, the line is updated with what was done, so that a later process does not repeat it. */
 	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>

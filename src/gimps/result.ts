@@ -1,5 +1,5 @@
-// Formats results as the JSON lines that GIMPS's programs write and its server accepts, with the same fields in the same order. The program's name is
-// always our own, and the secret security code of GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or PRP-3
+// Formats results as the JSON lines that GIMPS's programs write and its server accepts, following their field names and order. The program's name is
+// our own, and the secret security code of GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or PRP-3
 // to base 3), a search for factors (TF for trial factoring, or P-1), or a certificate (Cert). A test's residue is the number that it ends with.
 import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
@@ -11,7 +11,7 @@ import type { Assignment } from "./assignment.ts";
 export interface GimpsResultOptions {
 	/** When the work ended. Default: now. */
 	readonly time?: Date;
-	/** Set if only this many iterations were done, and not the whole test. */
+	/** Set if the test was asked to stop after this many iterations. The line then has no `status`. */
 	readonly interim?: number | undefined;
 	/** The user and computer that GIMPS credits. */
 	readonly user?: string | undefined;
@@ -187,7 +187,7 @@ export function resultSentence(result: GimpsResult): string {
 	return result["status"] === "P" ? `${number} is prime${proof}` : `${number} is not prime: residue ${field("res64")}${proof}`;
 }
 
-/** True if this result line completes the assignment. Several lines of worktodo.txt may have the same id, so the kind of work must match too. */
+/** True if this result line completes the assignment. A factor completes any assignment for its exponent; other results must be for the same work. */
 export function completes(assignment: Assignment, line: string): boolean {
 	const result: Readonly<Record<string, unknown>> = attempt(() => JSON.parse(line), {});
 	const { exponent, status, worktype } = result;

@@ -1,5 +1,5 @@
-// Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, permissions and owner, and all links to it.
-// Changes are synced to disk, except those of truncateText(). The caller must hold the file's lock (file-lock.ts).
+// Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, its links, and if possible its permissions and
+// owner. Changes are synced to disk, except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
 import { existsSync, realpathSync, statSync, truncateSync } from "node:fs";
 import { dirname } from "node:path";
 import { EngineError } from "../engine/engine.ts";
@@ -22,7 +22,7 @@ export function readText(path: string): ByteString {
 	return codecFor(bytes).decode(bytes);
 }
 
-/** Reads one of this program's JSON files; undefined if it does not exist. Throws EngineError if it is damaged. */
+/** Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError if it is damaged. */
 export function readJson(path: string): unknown {
 	const text = fromByteString(readText(path));
 	try {
@@ -94,7 +94,6 @@ function ifPresent<T>(read: () => T): T | undefined {
 	}
 }
 
-/** Encodes a text in the encoding of an existing file. */
 function encodeLike(existing: Buffer, text: ByteString): Buffer {
 	const { bom, encode } = codecFor(existing);
 	return Buffer.concat([bom, encode(text)]);

@@ -39,13 +39,13 @@ export interface RecordOptions {
 
 /** An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names of its fields are part of the file format. */
 interface Recording {
-	/** Step 1: the text to append to the results file. `offset` is that file's length at the first attempt; a replay looks for the text from there on. */
+	/** Step 1: the text to append to the results file. `offset` is that file's length before the first try; a replay looks for the text from there on. */
 	readonly result: { line: ByteString; offset: number | null } | null;
-	/** Step 2: identifies the assignment's line in worktodo.txt (see keyOf). */
+	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
 	/** Step 2: the values to update that line with, or null to remove it. Version 0.1.0 stored the whole new line as a string. */
 	readonly rest: FactoringDone | string | null;
-	/** Step 2: how many lines matched the key at the first attempt. If a replay finds a different number, the line was already removed. */
+	/** Step 2: how many lines matched the key when this step was first reached. If a replay finds another number, it assumes that the step is done. */
 	count: number | null;
 	/** Step 3: the line to add to the list of unconfirmed primes. */
 	readonly unconfirmed?: string | undefined;
@@ -166,9 +166,9 @@ export class WorkFolder {
 		await this.#reserve.retryWhileFull(() => importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }));
 	}
 
-	/** Makes all changes that a recording describes. It can be repeated after any failure, because it skips the steps that are done. */
+	/** Makes the changes that a recording describes. It can be repeated after a failure, because it skips the steps that are done. */
 	async #apply(recording: Recording): Promise<void> {
-		const { key, result, tested, used, unconfirmed } = recording;
+		const { key, result, tested: testedExponent, used: certificateInput, unconfirmed } = recording;
 		await this.#worktodo.withLock(async () => {
 			const worktodo = this.#worktodo.load();
 			const matches = worktodo.matching(key);
@@ -176,7 +176,7 @@ export class WorkFolder {
 			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) await withFileLock(this.#paths.results, lockOptions, () => this.#appendResult(result, line && serverId(line)));
-			// 2. Remove or update the line. The matches are counted only now, because users may edit the file while step 1 waits for disk space.
+			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users may edit the file while a full disk delays that step.
 			recording.count ??= matches.length;
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
@@ -186,8 +186,8 @@ export class WorkFolder {
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0)
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
 		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not resume from these save files.
-		if (tested !== null) await this.#options.deleteSaves(tested);
-		if (typeof used === "string") rmSync(used, { force: true });
+		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
+		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
 		this.#pendingRecordings.delete(recording);
 		// If this fails, the next process replays the recording, and finds that it is complete.
 		attempt(() => this.#saveRecordings(), undefined);
@@ -242,9 +242,9 @@ export class WorkFolder {
 }
 
 /** Returns the new text of an assignment's line, or undefined if the line is to be removed. */
-function updatedLine({ rest }: Recording, line: Assignment): string | undefined {
-	if (typeof rest === "string") return rest;
-	return rest !== null && line.type === "test" ? formatLine({ ...line, ...rest }) : undefined;
+function updatedLine({ rest: update }: Recording, line: Assignment): string | undefined {
+	if (typeof update === "string") return update;
+	return update !== null && line.type === "test" ? formatLine({ ...line, ...update }) : undefined;
 }
 
 function encodeResult(result: GimpsResult): ByteString {

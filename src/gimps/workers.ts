@@ -1,4 +1,4 @@
-// The workers of `gimps-node work`. Each worker is a loop: it takes the first free line of worktodo.txt, and has job.ts do the work that the line asks for.
+// The workers of `gimps-node work`. Each worker is a loop: it takes a free line of worktodo.txt, and has job.ts do the work that the line asks for.
 // Two workers never work on the same exponent, because they would share its save files. A line that cannot be done is reported once, and stays in the file.
 //
 // Aborting a computation makes the engine save it. That happens when the workers stop, when they pause, and when a job is preempted for a certificate
@@ -23,7 +23,7 @@ interface WorkersOptions extends JobDependencies {
 	/** Workers are numbered from 1. */
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
-	/** Called about once a second while a worker waits for a line. */
+	/** Called about once a second while a worker waits for a line, except during a pause. */
 	readonly onIdle?: () => void;
 }
 
@@ -52,7 +52,7 @@ export class Workers {
 	/** The #attemptId() of each line that the engine failed to do. */
 	readonly #failedAttempts = new Set<string>();
 	#lastJobNumber = 0;
-	/** The numbers of preempted jobs, which the next jobs reuse. */
+	/** The `number` of each preempted job, which the next jobs reuse. */
 	readonly #freedJobNumbers: number[] = [];
 	readonly #loggedMessages = new Set<string>();
 	#hasLoggedOutOfWork = false;
@@ -170,7 +170,7 @@ export class Workers {
 		}
 	}
 
-	/** Returns the first line whose exponent no worker has. Certificates take precedence. */
+	/** Among the lines whose exponent no worker has, returns the first certificate, or else the first line. */
 	#nextLine(): Assignment | undefined {
 		const busy = new Set(this.#jobsByWorker.values().map(({ assignment }) => assignment.exponent));
 		const free = this.#doable.filter(({ exponent }) => !busy.has(exponent));

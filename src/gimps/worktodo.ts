@@ -1,5 +1,5 @@
 // The content of worktodo.txt, the list of assignments, as an immutable value. Removing or replacing a line preserves every byte of the other lines (see
-// byte-string.ts). Users and other programs edit the file during the weeks that a test takes, so a line is identified by a key, not by its position. Pure.
+// byte-string.ts). Users and other programs edit the file during the weeks that a test takes, so a line is looked up by its content (keyOf), not its position.
 import { type Assignment, parseLine, Refusal } from "./assignment.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 
@@ -32,7 +32,6 @@ export class Worktodo {
 		this.assignments = this.#assignmentByLine.filter((assignment) => assignment !== undefined);
 	}
 
-	/** The lines that this program cannot do. */
 	get refused(): readonly { readonly line: string; readonly refusal: Refusal }[] {
 		return this.#lines.flatMap((line) => {
 			const parsed = this.#cache.get(line);
@@ -64,7 +63,10 @@ export class Worktodo {
 	}
 }
 
-/** Returns "keyword,id,exponent,parameters", such as "Factor,N/A,110527,60,64". A test has no parameters here, because factoring changes them. */
+/**
+ * Returns the lookup key of a line: "keyword,assignment id,exponent,parameters", such as "Factor,N/A,110527,60,64". The parameters of a primality test are
+ * left out, because they say how much factoring has been done, and change as the work proceeds. See assignment.ts for the kinds of work.
+ */
 export function keyOf(assignment: Assignment): string {
 	const key = `${assignment.keyword},${assignment.aid?.toUpperCase() ?? ""},${assignment.exponent}`;
 	if (assignment.type === "TF") return `${key},${assignment.from},${assignment.to ?? ""}`;
@@ -81,14 +83,14 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
 		.toSorted((a, b) => similarity(b) - similarity(a));
 }
 
-/** AutoPrimeNet, the client of GIMPS's server, may change a running line's id, its kind of test, or the parameters of Pfactor. This drops them from a key. */
+/** Drops what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id, its kind of test, and the parameters of the keyword Pfactor. */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");
 	if (/test|^doublecheck|^prp/i.test(keyword)) return `test,${exponent}`;
 	return [keyword, exponent, ...(keyword === "Pfactor" ? [] : parameters)].join(",");
 }
 
-/** Decodes a line, and removes control characters other than tabs. */
+/** Decodes a line, and removes ASCII control characters other than tabs. */
 function toReadable(line: ByteString): string {
 	// oxlint-disable-next-line no-control-regex
 	return fromByteString(line).replace(/[\u0000-\u0008\u000A-\u001F\u007F]/g, "");

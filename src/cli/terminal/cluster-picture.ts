@@ -20,7 +20,7 @@ export interface Member extends ClusterNode {
 }
 
 export interface ClusterView {
-	readonly dashboard: string;
+	readonly dashboardUrl: string;
 	readonly members: readonly Member[];
 	/** The primes that the nodes have found, oldest first. */
 	readonly finds: readonly Find[];
@@ -39,7 +39,7 @@ const GAP = "  ";
 const FIXED_LINES = 3;
 const MIN_EVENT_LINES = 4;
 const MAX_NAME_COLUMNS = 12;
-/** A node's silence is shown from this share of staleAfterSeconds on. Up to 0.5 it is normal, since that is the default time between two PINGs. */
+/** A node's silence is shown from this share of staleAfterSeconds on. Up to 0.5 it is normal, since by default PINGs come that far apart. */
 const SILENCE_WARNING_SHARE = 0.6;
 /** In larger clusters the tests of the nodes would take too many lines. */
 const MAX_NODES_WITH_TESTS = 4;
@@ -74,12 +74,12 @@ export function summary({ finds, members }: Pick<ClusterView, "finds" | "members
 }
 
 /** Leaves out the less important parts if the terminal is narrow. */
-function titleLine({ members, dashboard, hint }: ClusterView, problemCount: number, { columns, paint }: Frame): string {
+function titleLine({ members, dashboardUrl, hint }: ClusterView, problemCount: number, { columns, paint }: Frame): string {
 	const isStarting = members.every(({ pid, state }) => pid !== null && state === null);
 	const health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
 	const status = `${plural(members.length, "node")}, ${isStarting ? "starting" : health}`;
-	const titles = [describeSpeed(members), ""].map((speed) => [status, speed, dashboard].filter(Boolean).join(" · "));
-	const title = titles.find((text) => text.length + GAP.length + hint.length <= columns) ?? dashboard;
+	const titles = [describeSpeed(members), ""].map((speed) => [status, speed, dashboardUrl].filter(Boolean).join(" · "));
+	const title = titles.find((text) => text.length + GAP.length + hint.length <= columns) ?? dashboardUrl;
 	return paint.bold(title) + " ".repeat(Math.max(GAP.length, columns - title.length - hint.length)) + paint.dim(hint);
 }
 
@@ -92,7 +92,7 @@ function describeSpeed(members: readonly Member[]): string {
 	return Number.isFinite(soonest) && soonest > MIN_COUNTDOWN_SECONDS ? `next result in ${duration(soonest)}` : "";
 }
 
-/** Returns a line for each prime, in the widest of three layouts that fits. */
+/** Returns a line for each prime, in the widest of three layouts that fits, or else in the narrowest. */
 function primeLines({ finds, members }: ClusterView, { columns, now, paint }: Frame): string[] {
 	const numberColumns = widest(finds.map(mersenne));
 	const finderColumns = Math.min(MAX_NAME_COLUMNS, widest(finds.map((find) => finderName(find, members))));
@@ -117,7 +117,7 @@ function markOf(find: Find, node: number, paint: Paint): string {
 	return find.hops.some(({ to, received }) => to === node && received !== null) ? "◐" : paint.dim("○");
 }
 
-/** Says how many of the running nodes have confirmed the prime. A node that knows a larger prime no longer tests a smaller one. */
+/** Says how many of the running nodes, apart from its finder, have confirmed the prime. A node that knows a larger prime no longer tests a smaller one. */
 function describeAgreement(find: Find, members: readonly Member[]): string {
 	const others = members.filter(({ id, pid }) => id !== find.finder && pid !== null);
 	if (others.length === 0) return "";

@@ -3,12 +3,12 @@
 import { LOG_LINES, type Tone } from "../../daemon/reports/log-lines.ts";
 import { type LogEvent, type LogRecord, toEvent } from "./log-sentences.ts";
 
-/** More than the tallest terminal shows. */
+/** More than fit on a usual terminal. */
 const MAX_EVENTS = 300;
 /** Reports of the same event are merged if they are this close in time, and the earlier one is among the last MERGE_LOOKBACK events. */
 const MERGE_WINDOW_MS = 3_000;
 const MERGE_LOOKBACK = 12;
-/** The text of the event that two nodes connected. */
+/** The text of the event that two nodes connected, as in "Cole and Gage met". */
 const MET = "met";
 /** These log lines would only repeat what the live view shows elsewhere: primes, the states of the nodes, and which nodes have met. */
 const HIDDEN = [
@@ -30,7 +30,6 @@ export class EventLog {
 	/** Has "5001 5002" if node 5001 opened a link to 5002 and has not evicted it since. */
 	readonly #links = new Set<string>();
 
-	/** Adds a log line of a node. */
 	addRecord(record: LogRecord): void {
 		const { node, msg } = record;
 		const peer = Number(record["peer"]);

@@ -5,7 +5,7 @@ export function plural(count: number, noun: string): string {
 	return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Returns the two largest units, for example "3 h 12 min". */
+/** Returns the largest unit and, unless its count is 0, the next one: "3 h 12 min". */
 export function duration(seconds: number): string {
 	const whole = Math.round(seconds);
 	const counts = { d: whole / 86_400, h: (whole / 3_600) % 24, min: (whole / 60) % 60, s: whole % 60 };

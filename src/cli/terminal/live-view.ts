@@ -18,16 +18,16 @@ const TICK_INTERVAL_MS = 1_000;
 const DRAW_DELAY_MS = 100;
 
 export interface LiveViewOptions {
-	readonly dashboard: string;
+	readonly dashboardUrl: string;
 	readonly cluster: Pick<ClusterConditions, "state" | "onChange">;
-	readonly http: Pick<Dashboard, "history" | "nodes" | "url">;
+	readonly dashboard: Pick<Dashboard, "history" | "nodes" | "url">;
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	/** Called when the user wants to stop the cluster. */
 	readonly onQuit: () => void;
 }
 
-export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, paint, onQuit }: LiveViewOptions): ClusterOutput {
+export function openLiveView({ dashboardUrl, cluster, dashboard, staleAfterSeconds, paint, onQuit }: LiveViewOptions): ClusterOutput {
 	const startedAt = Date.now();
 	const log = new EventLog();
 	let hint = "Ctrl-C ends all";
@@ -37,7 +37,7 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 
 	const memberOf = (node: ClusterNode): Member => {
 		// `latest` holds the last event of each type that the dashboard has for this node.
-		const { name = null, latest = {} } = http.nodes.list.find(({ id }) => id === node.id) ?? {};
+		const { name = null, latest = {} } = dashboard.nodes.list.find(({ id }) => id === node.id) ?? {};
 		const isReachable = latest.reach?.["reachable"] === true;
 		if (isReachable) lastAnsweredPid.set(node.id, node.pid);
 		const state = lastAnsweredPid.get(node.id) === node.pid ? ((latest.state?.["state"] ?? null) as NodeState | null) : null;
@@ -45,8 +45,8 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 	};
 	const view = (): ClusterView => {
 		// A test broadcast travels like a prime, with the special exponent TEST_BROADCAST_EXPONENT.
-		const finds = http.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
-		return { dashboard, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
+		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
+		return { dashboardUrl, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};
 	const draw = (): void => {
 		clearTimeout(drawTimer);
@@ -57,7 +57,7 @@ export function openLiveView({ dashboard, cluster, http, staleAfterSeconds, pain
 
 	const screen = openScreen({ onRedraw: draw, onQuit });
 	const tickTimer = setInterval(draw, TICK_INTERVAL_MS);
-	const subscriptions = [http.history.onChange(drawSoon), cluster.onChange(drawSoon), http.nodes.subscribe(drawSoon)];
+	const subscriptions = [dashboard.history.onChange(drawSoon), cluster.onChange(drawSoon), dashboard.nodes.subscribe(drawSoon)];
 	draw();
 	return {
 		showLogLine: (line) => {

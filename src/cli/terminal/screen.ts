@@ -16,7 +16,6 @@ interface ScreenEvents {
 	readonly onQuit: () => void;
 }
 
-/** Used if the terminal does not report its size. */
 const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
 
 const CTRL_C = "\u0003";
@@ -77,7 +76,7 @@ export function pad(text: string, columns: number): string {
 	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
 }
 
-/** slice-ansi and string-width disagree about the width of some emoji, so the line is cut again while it is still too wide. */
+/** Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that is still too wide is cut again, at an earlier `end`. */
 export function truncate(line: string, columns: number, end = columns): string {
 	return stringWidth(line) <= columns ? line : truncate(sliceAnsi(line, 0, end), columns, end - 1);
 }

@@ -12,7 +12,7 @@ import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR } from "./options.ts";
 import { STATUS_FILE, type WorkStatus } from "./status-file.ts";
 
-/** True if `gimps-node work` is or was used in this folder. */
+/** True if the folder has a list of assignments, or a status file of `gimps-node work`. */
 export function isWorkFolder(folder: string): boolean {
 	return existsSync(join(folder, "worktodo.txt")) || existsSync(join(folder, DATA_DIR, STATUS_FILE));
 }

@@ -47,8 +47,8 @@ function parseName(text: string): string {
 }
 
 /**
- * The kinds of work that this program can do and AutoPrimeNet can fetch: GIMPS's number for each, and AutoPrimeNet's name, if it has one. The
- * other kinds are cofactors, ECM, and exponents of 100 million digits, which are above this program's limit.
+ * The kinds of work that this program can do and AutoPrimeNet can fetch: GIMPS's number for each, and AutoPrimeNet's name, if it has one.
+ * It cannot do kinds such as tests of cofactors, factoring by elliptic curves (ECM), or numbers of 100 million digits.
  */
 const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 	["4", "Pfactor"],

@@ -1,4 +1,4 @@
-// Decides when `gimps-node work` pauses: outside its hours, while other programs load the machine, on battery, and when the user asks for it.
+// Decides when `gimps-node work` pauses: outside its hours, under load from other programs, while named programs run, on battery, and on request.
 import type { Config } from "../../config/reading.ts";
 import type { WORK_OPTIONS } from "./options.ts";
 import { isPausedByUser, setPausedByUser } from "./pause-commands.ts";
@@ -6,7 +6,7 @@ import { type MachineProbes, machineProbes } from "./machine.ts";
 
 /** How soon a pause by the user takes effect. */
 const CHECK_INTERVAL_MS = 1_000;
-/** The other reasons for a pause are more expensive to check, so only every tenth tick checks them. */
+/** The other reasons for a pause are more expensive to check, so they are checked at every tenth tick, and when the user pauses or resumes. */
 const TICKS_PER_FULL_CHECK = 10;
 
 interface PauseDependencies {

@@ -7,7 +7,7 @@ import { remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 import type { Pauses } from "./pauses.ts";
 
-/** In the data folder; read by `gimps-node status`. */
+/** Its name in the data folder. */
 export const STATUS_FILE = "status.json";
 const WRITE_INTERVAL_MS = 5_000;
 

@@ -8,7 +8,7 @@ import { duration } from "../terminal/format.ts";
 
 /** The usual duration of the search for factors by P-1, as a share of the test (docs/ENGINE.md). */
 const P_MINUS_1_SHARE = 0.03;
-/** Both stages of P-1 together take as long as this many squarings for each unit of the bound B1. */
+/** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
 const SQUARINGS_PER_B1 = 3.6;
 
 export type WorkProgress = ReturnType<typeof workProgress>;

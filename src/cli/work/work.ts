@@ -165,7 +165,6 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log });
 }
 
-/** Chooses the proof of a PRP test, and tells the user about it. */
 async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise<ProofOptions | undefined> {
 	const { dir, "proof-power": wanted, "proof-disk": diskGib } = config;
 	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
@@ -178,7 +177,7 @@ async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise
 	return proof && { ...proof, waitsForDiskSpace: true };
 }
 
-/** Returns an assignment to the server. Throws CommandError if that fails. */
+/** Gives an assignment back to the server. Throws CommandError if that fails. */
 async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeNet): Promise<true> {
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);

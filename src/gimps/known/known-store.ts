@@ -27,7 +27,7 @@ const SCHEMA = `
 	) STRICT;
 	CREATE TABLE told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
 	PRAGMA user_version = ${VERSION}`;
-/** Importing a list never removes what is known, so the order of lists does not matter. */
+/** Importing a list never removes what is known: the highest bounds are kept, and the first factor and residues. */
 const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
 	reading = iif(factor IS NULL AND excluded.factor IS NOT NULL, excluded.reading, reading), factor = coalesce(factor, excluded.factor),
 	bits = max(bits, excluded.bits), b1 = max(b1, excluded.b1), b2 = max(b2, excluded.b2),
@@ -88,19 +88,19 @@ export class KnownStore {
 		}
 	}
 
-	/** The number of the latest import. */
+	/** The number of the latest import; 0 if there is none. */
 	get latestImport(): number {
 		return query<[number]>(this.#database, "SELECT coalesce(max(id), 0) FROM readings")[0]![0];
 	}
 
-	/** Returns the factors that were imported after `afterImport`, in ascending order of their exponents. */
+	/** Returns up to `limit` factors that were imported after `afterImport`, in ascending order of their exponents. */
 	factors(afterImport: number, aboveExponent: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
 		const sql = "SELECT exponent, factor FROM known WHERE exponent > ? AND reading > ? AND factor IS NOT NULL ORDER BY exponent LIMIT ?";
 		const rows = query<[number, string]>(this.#database, sql, aboveExponent, afterImport, limit);
 		return rows.map(([exponent, factor]) => ({ exponent, factor }));
 	}
 
-	/** Returns the exponents whose Mersenne numbers are reported to be composite, in ascending order. */
+	/** Returns up to `limit` exponents whose Mersenne numbers are reported to be composite, in ascending order. */
 	composites(aboveExponent: number, to: number, limit: number): number[] {
 		const sql =
 			"SELECT exponent FROM known WHERE exponent > ? AND exponent <= ? AND (composite = 1 OR factor IS NOT NULL) ORDER BY exponent LIMIT ?";

@@ -9,8 +9,7 @@ import { explainFileError } from "../../platform/file-error.ts";
 import { StorageError } from "../../storage/types.ts";
 import { encodingOf } from "../../common/text-encoding.ts";
 
-/** The first bytes of compressed files. */
-const SIGNATURES = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as const;
+const FIRST_BYTES_HEX = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as const;
 
 export interface ListFile {
 	/** The path, followed by the entry's name if the list is in a zip file. */
@@ -18,10 +17,10 @@ export interface ListFile {
 	readonly lines: AsyncIterable<string>;
 }
 
-/** Yields the lists in a file: one, or all entries of a zip file. Read each list before you ask for the next. Throws StorageError for unreadable files. */
+/** Yields the lists in a file: one, or each file in a zip archive. Read each list before you ask for the next. Throws StorageError for unreadable files. */
 export async function* listsIn(path: string): AsyncGenerator<ListFile> {
 	const start = await firstBytes(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
-	const compression = Object.entries(SIGNATURES).find(([, signature]) => start.startsWith(signature))?.[0];
+	const compression = Object.entries(FIRST_BYTES_HEX).find(([, signature]) => start.startsWith(signature))?.[0];
 	if (compression === "zip") yield* zipEntries(path);
 	else yield { name: path, lines: linesOf(path, decompressed(createReadStream(path), compression)) };
 }

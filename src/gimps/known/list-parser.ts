@@ -1,5 +1,5 @@
 // Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables of factors and bounds, mersenne.org's reports of tests,
-// and the JSON result lines of any program. The kind of table is recognized by its header row. A table may have been saved by a spreadsheet, with other
+// and the JSON result lines of GIMPS's programs. The kind of table is recognized by its header row. A table may have been saved by a spreadsheet, with other
 // delimiters, quotes and empty cells. Pure.
 import { dividesMersenne, isPrime, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
@@ -38,8 +38,7 @@ export class ListParser {
 	/** The heading above the current section of a report, for example "212 Bad LL test results". */
 	#section = "";
 	#firstNotUnderstood: string | null = null;
-	/** Whether any line so far was understood. */
-	#isRecognized = false;
+	#hasUnderstoodALine = false;
 
 	/** Exponents outside this range are ignored. */
 	constructor(from: number, to: number) {
@@ -49,7 +48,7 @@ export class ListParser {
 
 	/** The first non-empty line, if no line so far was understood. Otherwise null. */
 	get unknownFormat(): string | null {
-		return this.#isRecognized ? null : this.#firstNotUnderstood;
+		return this.#hasUnderstoodALine ? null : this.#firstNotUnderstood;
 	}
 
 	parseLine(line: string): ParsedLine {
@@ -57,7 +56,7 @@ export class ListParser {
 		if (text === "") return null;
 		const fact = text.startsWith("{") ? parseResultLine(text, this.#isWanted) : this.#parseRow(text);
 		if (fact === "not understood") this.#firstNotUnderstood ??= text;
-		else this.#isRecognized = true;
+		else this.#hasUnderstoodALine = true;
 		return fact;
 	}
 
@@ -99,7 +98,7 @@ interface Row {
 	readonly section: string;
 }
 
-/** The parser for each kind of table, by a column that only this kind has. */
+/** The parser for each kind of table, by the name of a column that identifies it. If a table has several of these columns, the first entry applies. */
 const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
 	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to which there is no factor.
 	tfnf: ({ exponent, cell }) => {

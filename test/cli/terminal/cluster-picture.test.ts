@@ -49,7 +49,7 @@ const heardBy = (to: number) => ({ from: 5001, to, ttl: 2, sent: null, received:
 const later = (seconds: number): number => NOON / 1_000 + seconds;
 
 const view: ClusterView = {
-	dashboard: "http://localhost:8080",
+	dashboardUrl: "http://localhost:8080",
 	members: NAMES.map((_, index) => member(index)),
 	finds: [
 		find(19937, 5004, { agreed: { 5001: later(3.2), 5002: later(1), 5003: later(2), 5004: later(0) } }),

@@ -16,9 +16,9 @@ it("shows a node that was started again as starting, and one that hangs as not a
 	const latest = { reach: { reachable: true }, state: { state: { awake: true, peers: {}, search: { tests_per_second: 0, testing: [] } } } };
 	const onChange = () => () => {};
 	const view = openLiveView({
-		dashboard: "http://localhost:8080",
+		dashboardUrl: "http://localhost:8080",
 		cluster: { state: () => ({ nodes: [node] }), onChange },
-		http: { history: { all: { finds: [] }, onChange }, nodes: { list: [{ id: 5001, name: "Cole", latest }], subscribe: onChange } },
+		dashboard: { history: { all: { finds: [] }, onChange }, nodes: { list: [{ id: 5001, name: "Cole", latest }], subscribe: onChange } },
 		staleAfterSeconds: 10,
 		paint: createPaint(false),
 		onQuit: () => {},
