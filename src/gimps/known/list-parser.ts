@@ -40,7 +40,6 @@ export class ListParser {
 	#firstNotUnderstood: string | null = null;
 	#hasUnderstoodALine = false;
 
-	/** Exponents outside this range are ignored. */
 	constructor(from: number, to: number) {
 		this.#from = from;
 		this.#to = to;
@@ -86,7 +85,7 @@ export class ListParser {
 		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
-	/** True for prime exponents in the requested range that this program can test. */
+	/** Exponents are ignored unless they are prime, in the constructor's range, and small enough for this program. */
 	readonly #isWanted = (exponent: number): boolean =>
 		exponent >= Math.max(3, this.#from) && exponent <= Math.min(this.#to, LARGEST_EXPONENT) && isPrime(exponent);
 }
@@ -112,8 +111,7 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
 		const isPrp = cell("residuetype") !== "";
 		// PRP residues can be compared with ours only if they are of type 1 and base 3.
 		const isComparable = !isPrp || (cell("residuetype") === "1" && cell("residuebase") === "3");
-		const res64 = cells.find((candidate) => /^[0-9a-f]{16}$/i.test(candidate))?.toUpperCase();
-		return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? res64 : undefined);
+		return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? findResidue(cells) : undefined);
 	},
 	factor: ({ exponent, cell }) => factorFact(exponent, cell("factor")),
 	factors: ({ exponent, cell }) => factorFact(exponent, cell("factors")),
@@ -161,7 +159,12 @@ function parseResultLine(text: string, isWanted: (exponent: number) => boolean):
 	if (status !== "C" || fields.has("known-factors")) return null;
 	const isPrp = worktype.startsWith("PRP");
 	const isComparable = !isPrp || (worktype === "PRP-3" && field("residue-type") === "1");
-	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? field("res64").toUpperCase() : undefined);
+	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? findResidue([field("res64")]) : undefined);
+}
+
+/** Ignores residues whose last digits are hidden, as in 9EEA7CAD97A076__. */
+function findResidue(texts: readonly string[]): string | undefined {
+	return texts.find((text) => /^[0-9a-f]{16}$/i.test(text))?.toUpperCase();
 }
 
 function wholeNumber(text: string): number | null {

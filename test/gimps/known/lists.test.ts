@@ -103,6 +103,8 @@ it("reads result lines of any program, and takes bounds only from P-1", () => {
 		'{"status":"NF","exponent":9147253,"worktype":"TF","bitlo":62,"bithi":63,"rangecomplete":true}',
 		'{"status":"NF","exponent":1000003,"worktype":"PM1","B1":50000,"B2":2000000}',
 		'{"status":"C","exponent":86749043,"worktype":"LL","res64":"9eea7cad97a07648"}',
+		'{"status":"C","exponent":1000033,"worktype":"LL","res64":"9EEA7CAD97A076__"}',
+		'{"status":"C","exponent":1000037,"worktype":"LL"}',
 		'{"status":"C","exponent":110527,"worktype":"PRP-3","res64":"E95075F756DD7BEB","residue-type":5}',
 		'{"status":"C","exponent":110543,"worktype":"PRP-3","res64":"E95075F756DD7BEB","residue-type":5,"known-factors":["221087"]}',
 		'{"status":"P","exponent":216091,"worktype":"LL","res64":"0000000000000000"}',
@@ -115,6 +117,8 @@ it("reads result lines of any program, and takes bounds only from P-1", () => {
 		{ exponent: 9_147_253, bits: 63, b1: 0, b2: 0 },
 		{ exponent: 1_000_003, bits: 0, b1: 50_000, b2: 2_000_000 },
 		{ exponent: 86_749_043, kind: "LL", isComposite: true, res64: "9EEA7CAD97A07648" },
+		{ exponent: 1_000_033, kind: "LL", isComposite: true },
+		{ exponent: 1_000_037, kind: "LL", isComposite: true },
 		{ exponent: 110_527, kind: "PRP", isComposite: true },
 		"not understood",
 	]);
