@@ -49,7 +49,6 @@ export function switchOption(describe: string) {
 	return { type: "boolean", default: false, describe } as const;
 }
 
-/** Adds the argument of a command that reads or writes one file. */
 export function withFile<T>(yargs: Argv<T>, describe: string) {
 	return yargs.positional("file", { type: "string", coerce: parseFileArgument, demandOption: true, describe });
 }

@@ -56,11 +56,7 @@ export const SHARED_OPTIONS = {
 		fallback: "auto",
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
-	"prove-above": {
-		help: "in a shared search, make a proof if a PRP test takes more seconds than this",
-		fallback: "60",
-		read: parse.integer(0, 1e9),
-	},
+	"prove-above": { help: "shared search: make a proof of PRP tests above this many seconds", fallback: "60", read: parse.integer(0, 1e9) },
 	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
 	"double-check": {
 		help: "share of results that all nodes together test again, from 0 to 1",

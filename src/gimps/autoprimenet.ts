@@ -102,15 +102,12 @@ export class AutoPrimeNet {
 		}
 	}
 
-	/** Runs AutoPrimeNet and returns its exit code, if it has one. It ignores requestWork() for minSeconds; with 0, it exits after one exchange. */
-	run(minSeconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
+	/** Runs AutoPrimeNet and returns its exit code, if it has one. It ignores requestWork() for this many seconds; with 0, it exits after one exchange. */
+	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
 		const { folder, flags, log } = this.#options;
 		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
-		const child = spawn(this.#python, [WRAPPER, String(minSeconds), VERSION, this.#file, ...args, ...extraArgs], {
-			env,
-			windowsHide: true,
-		});
+		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
 		for (const stream of [child.stdout, child.stderr])
 			createInterface(stream).on("line", (line) => {
 				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;

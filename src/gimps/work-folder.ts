@@ -241,7 +241,7 @@ export class WorkFolder {
 	}
 }
 
-/** Returns the new text of an assignment's line, or undefined if the line is to be removed. */
+/** Returns undefined if the line is to be removed. */
 function updatedLine({ rest: update }: Recording, line: Assignment): string | undefined {
 	if (typeof update === "string") return update;
 	return update !== null && line.type === "test" ? formatLine({ ...line, ...update }) : undefined;

@@ -3,7 +3,6 @@
 import { LOG_LINES, type Tone } from "../../daemon/reports/log-lines.ts";
 import { type LogEvent, type LogRecord, toEvent } from "./log-sentences.ts";
 
-/** More than fit on a usual terminal. */
 const MAX_EVENTS = 300;
 /** Reports of the same event are merged if they are this close in time, and the earlier one is among the last MERGE_LOOKBACK events. */
 const MERGE_WINDOW_MS = 3_000;

@@ -23,7 +23,6 @@ export interface LiveViewOptions {
 	readonly dashboard: Pick<Dashboard, "history" | "nodes" | "url">;
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
-	/** Called when the user wants to stop the cluster. */
 	readonly onQuit: () => void;
 }
 
