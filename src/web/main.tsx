@@ -23,7 +23,9 @@ const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs
 
 function App() {
 	const view = currentView();
+	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
+	// A cluster that runs a class of students (`gimps-node class`) reports the command with which they join as `invitation`.
 	const isClass = Boolean(network.cluster?.lesson.invitation);
 	return (
 		<>
@@ -41,6 +43,7 @@ function App() {
 					<a href="gossip.html#exercise">Exercise</a>
 				</nav>
 			</header>
+			{/* "room-last" moves the Room, the panel with the QR code for phones, behind the gossip view. */}
 			<main class={isClass ? undefined : "room-last"}>
 				{view === "gossip" && typeof visitorsUrl === "string" && <Room url={visitorsUrl} isClass={isClass} />}
 				{view === "gossip" && isClass && <ClassTable {...network.cluster!.lesson} />}

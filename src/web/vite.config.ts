@@ -1,5 +1,5 @@
 // Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy requires. With --mode standalone
-// it builds the page without a server into dist/standalone, as one file that contains its scripts and styles.
+// it builds the page without a server into dist/standalone, as one file that contains its scripts and styles, plus micropython.js.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";

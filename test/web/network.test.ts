@@ -71,7 +71,7 @@ describe("a log", () => {
 		expect(record.messages.length).toBe(400);
 		expect(record.violations.length).toBe(50);
 		expect(record.violationCount).toBe(2_500);
-		expect(record.types.size).toBe(16);
+		expect(record.messageTypes.size).toBe(16);
 	});
 });
 

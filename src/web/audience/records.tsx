@@ -6,7 +6,7 @@ import "./records.css";
 interface HistoricPrime {
 	readonly exponent: number;
 	readonly year: number;
-	/** The computer, or the people if no source names it. */
+	/** The computer or the people that found it. */
 	readonly by: string;
 	/** One sentence, without the year. */
 	readonly story: string;
@@ -15,7 +15,7 @@ interface HistoricPrime {
 /** A phone times its test of this exponent, for comparison with the computer SWAC. */
 export const TIMED_EXPONENT = 2_203;
 
-/** Each fact has a source: the PrimePages (t5k.org), MacTutor, or the paper that announced the prime. */
+/** Sources: the PrimePages (t5k.org), MacTutor, and the papers that announced the primes. */
 export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 127, year: 1876, by: "by hand", story: "\u00c9douard Lucas proved by hand that it is prime." },
 	{ exponent: 521, year: 1952, by: "SWAC", story: "SWAC, a computer in Los Angeles, found it one night in January." },
@@ -38,7 +38,7 @@ export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 216_091, year: 1985, by: "Slowinski", story: "David Slowinski found it." },
 ];
 
-/** Returns the last entry of HISTORY that is not larger than this exponent. */
+/** Returns the last entry of HISTORY whose exponent is not larger than this one. */
 export function latestRecordReached(exponent: number): HistoricPrime | undefined {
 	return HISTORY.findLast((record) => record.exponent <= exponent);
 }

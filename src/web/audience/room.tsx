@@ -26,6 +26,7 @@ export function useVisitorsUrl(): string | null | undefined {
 	return url;
 }
 
+/** `url` is null if the visitors' page is switched off. */
 export function PhoneInvitation({ url }: { readonly url: string | null }) {
 	return (
 		<Invitation button="Join from your phone" title="Join from your phone">
@@ -45,6 +46,7 @@ export function PhoneInvitation({ url }: { readonly url: string | null }) {
 	);
 }
 
+/** The panel for the projector. `isClass`: the audience consists of students who write their own nodes (`gimps-node class`), usually on laptops. */
 export function Room({ url, isClass }: { readonly url: string; readonly isClass: boolean }) {
 	const [leader] = network.states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
 	const largest = leader?.biggest_prime ?? 0;

@@ -1,4 +1,4 @@
-// Formats numbers, times and names for display.
+// Formats numbers, times and names for display. Also has a few related helpers: the current time, a sum, and the colour of a node.
 
 /** Created once, since toLocaleString() would create one at each call. */
 const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });

@@ -87,7 +87,7 @@ export function prefersReducedMotion(): boolean {
 	return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
-/** While `isRunning`, calls `onFrame` before each frame that the browser paints. */
+/** While `isRunning`, calls `onFrame` before each frame that the browser paints. It keeps the `onFrame` that it had when `isRunning` became true. */
 export function useAnimationFrames(isRunning: boolean, onFrame: (elapsedMs: number) => void): void {
 	useEffect(() => {
 		if (!isRunning) return undefined;

@@ -1,6 +1,6 @@
 // Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every message with the visitor's function `respond`.
-// They run only the base protocol (src/protocol/base). A node can reach exactly the peers on its list and nothing reconnects it, so every omission in the
-// function becomes visible. The result is a Trace, which the page plays back.
+// They run only the base protocol (src/protocol/base). A node can reach exactly the peers on its list and nothing reconnects it, so omissions in the
+// function become visible. The result is a Trace, which the page plays back.
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
@@ -16,7 +16,7 @@ import { DURATION_MS, FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, 
 const DELAY_RANGE_MS = [250, 900] as const;
 /** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
 const SEARCH_RANGE_MS = [2_000, 28_000] as const;
-/** Beyond this the network counts as flooded. A correct function sends 1,500 messages. */
+/** At this number the network counts as flooded, and the run ends. A correct function sends far fewer. */
 const MAX_MESSAGES = 25_000;
 /** Nodes do not periodically repeat their largest prime here. That would hide a function's failure to forward it. */
 const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };

@@ -1,5 +1,5 @@
 // The exercise's code editor: syntax highlighting, line numbers, automatic indentation, and Ctrl+/ for comments. It is a textarea with transparent text on
-// top of a <pre> that shows the highlighted code. The browser's own undo works for every change.
+// top of a <pre> that shows the highlighted code. Its own changes go through typeText(), so that the browser's undo works for them too.
 import { useEffect, useRef } from "preact/hooks";
 import type { Language } from "./functions.ts";
 

@@ -1,5 +1,5 @@
 // The exercise, in which a visitor writes `respond`, the function that decides what a node does with each message. The page has an editor, a simulated
-// network that runs the function, and a checklist of rules. After each edit a worker runs the function again (runner.ts). No server is involved.
+// network that runs the function, and a checklist of rules. After each edit a worker runs the function again (runner.ts). This needs no server.
 import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useClipboard } from "../common/clipboard.ts";
@@ -38,7 +38,7 @@ interface ExerciseProps {
 	readonly onFailure?: (reason: string) => void;
 }
 
-/** Runs the code whenever it changes. `result` is from the last run that had one, and `failure` is set if the latest run had none. */
+/** Runs the code whenever it changes. `result` is from the last run that completed. `failure` is set if the latest one did not load, or hung. */
 function useRun({ code, language }: Attempt, { onResult, onFailure }: ExerciseProps) {
 	const [isBusy, setBusy] = useState(true);
 	const [result, setResult] = useState<Result | null>(null);

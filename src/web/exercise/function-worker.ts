@@ -1,4 +1,4 @@
-// The page's handle on the worker that runs the visitor's function (worker.ts). The page stays responsive whatever the function does: a busy worker sends
+// The page's handle on the worker that runs the visitor's function (worker.ts). The page survives an infinite loop in that function: a busy worker sends
 // heartbeats, and if they stop, the function is stuck and the worker is terminated.
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
@@ -15,7 +15,7 @@ interface Callbacks {
 	readonly onReport: (report: Report) => void;
 	/** The function did not return. */
 	readonly onHang: () => void;
-	/** The worker threw because of a bug in this page. */
+	/** The worker had an uncaught error, usually a bug in this page. */
 	readonly onCrash: (reason: string) => void;
 }
 
@@ -31,7 +31,6 @@ export class FunctionWorker {
 		this.#callbacks = callbacks;
 	}
 
-	/** Starts the worker if it is not running. */
 	send(command: Command): void {
 		this.#worker ??= this.#start();
 		this.#worker.postMessage(command, []);
@@ -47,7 +46,7 @@ export class FunctionWorker {
 	#start(): Worker {
 		const worker = new InlineWorker();
 		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
-			// All other reports mean that the worker has finished its command.
+			// "calling" names the message that the function is about to get, so it is a sign of life too. The other reports mean that the worker has finished.
 			if (report.type === "heartbeat" || report.type === "calling") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
 			else this.#watchdog.stop();
 			this.#callbacks.onReport(report);

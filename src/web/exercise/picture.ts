@@ -23,6 +23,7 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
 	drawPeers(canvas, trace, time, points);
 	drawMessages(canvas, trace, time, points);
 	drawNodes(canvas, trace, time, points, Math.max(11, Math.min(19, radius / 7.5)));
+	// At floodedAt the run was aborted, because the nodes had sent too many messages.
 	if (trace.floodedAt !== null && time >= trace.floodedAt) canvas.text("flooded", centre, "bad", "700 22px");
 }
 
@@ -88,7 +89,7 @@ export function drawTimeline(element: HTMLCanvasElement, trace: Trace, time: num
 	canvas.line(pointAt(time, 0), { ...pointAt(time, 0), y: 0 }, "ink", 2);
 }
 
-/** Clears a canvas, scales it for the screen's pixel density, and draws on it. Colours are given as the names of the page's CSS variables. */
+/** Clears a canvas, scales it for the screen's pixel density, and draws on it. A colour is the name of one of the page's CSS variables, such as "bad". */
 class Canvas {
 	readonly context: CanvasRenderingContext2D;
 	readonly width: number;

@@ -81,7 +81,7 @@ export function verdictsOf(outcomes: Outcomes): Verdict[] {
 	return verdicts;
 }
 
-/** The judge numbers its peers nodeId + 1, nodeId + 2 and so on. The page calls them A, B and so on, and the node under test "you". */
+/** The judge's ids have five digits. The page calls the node under test "you", and the peers nodeId + 1, nodeId + 2 and so on A, B and so on. */
 function explainFailure(reason: string, conversation: readonly Entry[], nodeId: number): Verdict {
 	const nameOf = (id: number): string => (id === nodeId ? "you" : ("ABCDEFGHIJKLMNOPQRSTUVWXYZ"[id - nodeId - 1] ?? String(id)));
 	const replaceIds = (text: string): string => text.replaceAll(/\b(?:peer )?(\d{5})\b/g, (_, id: string) => nameOf(Number(id)));
@@ -99,9 +99,9 @@ function explainFailure(reason: string, conversation: readonly Entry[], nodeId: 
 
 /** How far a function gets in the levels of `gimps-node judge`, by which a class compares all programs. */
 export interface Grade {
-	/** The highest level up to which it passes all checks; 0 if it fails the first. */
+	/** The highest level up to which it passes all checks that were run; 0 if it fails one of level 1. */
 	readonly level: number;
-	/** The first check that it does not pass, as a sentence; "" if it passes all. */
+	/** The sentence of the lowest check that it does not pass; "" if it passes all. */
 	readonly next: string;
 }
 

@@ -1,5 +1,5 @@
-// Simulates the network of the page without a server, in which the visitor tries to stop a rumour (a test broadcast) by cutting links. It runs complete
-// nodes in virtual time, inside the worker (worker.ts), and reports the same events as the server of a real cluster. Virtual time stands still except while
+// Simulates the network of the standalone page, in which the visitor tries to stop a rumour (a test broadcast) by cutting links. It runs complete
+// nodes in virtual time, inside the worker (worker.ts), and reports events in the format of a real cluster's server. Virtual time stands still except while
 // the nodes first connect, while a rumour spreads, and while nodes that were cut off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
@@ -41,7 +41,7 @@ const MIN_CONNECT_MS = 1_500;
 const STEP_MS = 10;
 /** Real time in which the visitor can see who was cut off, before the nodes start to reconnect. */
 const RECONNECT_DELAY_MS = 7_000;
-/** Virtual time after which they give up. */
+/** Virtual time after which the simulation stops waiting for them. */
 const RECONNECT_TIMEOUT_MS = 60_000;
 
 export class RumourNetwork {
@@ -120,7 +120,7 @@ export class RumourNetwork {
 			this.#reconnectTimer = setTimeout(() => this.#reconnect(informed, RECONNECT_TIMEOUT_MS), RECONNECT_DELAY_MS);
 	}
 
-	/** Advances time until a node that missed the rumour is connected to one that received it. Yields after each second, so that commands can interrupt it. */
+	/** Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that has it. Yields each second, so commands can interrupt. */
 	#reconnect(informed: ReadonlySet<number>, remainingMs: number): void {
 		const { nodes, connections } = this.#simulation;
 		const isBridge = (a: number, b: number): boolean => informed.has(a) !== informed.has(b) && !connections.silent.has(`${a}>${b}`);
@@ -159,7 +159,7 @@ export class RumourNetwork {
 	}
 }
 
-/** Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones, so that a node has `links` links on average. */
+/** Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones, so that a node has about `links` links. */
 function randomPeers(index: number, links: number, chance: SeededRandom): number[] {
 	if (index === 0) return [];
 	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in turn.

@@ -85,7 +85,6 @@ export class Runner {
 		else this.#finish({ type: "hang", message: lastMessage });
 	}
 
-	/** The outcome is dropped if a newer version is waiting. */
 	#finish(outcome: Result | Failure): void {
 		const run = this.#current;
 		this.#current = null;
@@ -94,7 +93,7 @@ export class Runner {
 	}
 }
 
-/** Browsers do not report the line of a syntax error in a module, so this loads the code once more as a classic script. It cannot run: it does not parse. */
+/** Browsers do not report the line of a syntax error in a module, so this loads the code once more, as a classic script in a temporary worker. */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
 	const script = code.replaceAll(/^export (default )?/gm, "");
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));

@@ -1,5 +1,5 @@
-// Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model the same events as the server of a real cluster, and
-// accepts the commands to start a rumour and to cut or restore a link. The nodes themselves are simulated in a worker (rumour-network.ts).
+// Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model events like those of a real cluster's server, and
+// accepts the commands to start a rumour (a test broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker (rumour-network.ts).
 import { fieldsOf } from "../../http/schema.ts";
 import { linkKey, network } from "../model/network.ts";
 import { currentDrafts } from "./drafts.ts";

@@ -48,7 +48,7 @@ export interface LargestPrime {
 export interface PrimeSpread {
 	readonly at: number;
 	readonly finder: number;
-	/** Nodes that received it, not counting the finder. */
+	/** How many nodes it was sent to, not counting the finder. */
 	readonly reached: number;
 	readonly messages: number;
 }

@@ -1,6 +1,6 @@
-// A watchdog timer for the workers that run a user's function. Each heartbeat restarts it, so it fires only if the function is stuck.
+// A watchdog timer for the workers that run a user's function. Each heartbeat restarts it, so a timeout suggests that the function is stuck.
 
-/** If the timer fires this much too late, the browser had suspended the page and its workers, so their silence means nothing. */
+/** If the timer fires this much too late, the browser had suspended the page and its workers, so the timeout starts again. */
 const MAX_LATENESS_MS = 2_000;
 
 export class Watchdog {
@@ -11,7 +11,6 @@ export class Watchdog {
 		this.#onTimeout = onTimeout;
 	}
 
-	/** The timeout starts again if the page was suspended in the meantime. */
 	restart(timeoutMs: number): void {
 		this.stop();
 		const due = Date.now() + timeoutMs;

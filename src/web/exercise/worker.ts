@@ -1,6 +1,6 @@
 // The Web Worker in which the visitor's function `respond` runs, so that the page can terminate it if the function hangs (function-worker.ts).
 // It has two jobs. For the exercise ("try") it runs the function in a small network and through the checks of the judge, the project's conformance tester.
-// For the gossip view (the other commands) it simulates the network in which the visitor tries to stop a rumour.
+// For the gossip view (the other commands) it simulates the network in which the visitor tries to stop a rumour (a test broadcast).
 import { answering } from "../../lab/judge/levels/messages.ts";
 import { evicting, learning, meetingItself, returning } from "../../lab/judge/levels/peers.ts";
 import { gossiping, handingOver } from "../../lab/judge/levels/primes.ts";
@@ -51,7 +51,7 @@ const HEARTBEAT_INTERVAL_MS = 100;
 const CALLS_PER_CLOCK_READ = 32;
 /** The judge's scenarios whose outcome depends on the function. */
 const TRIALS = [answering, evicting, learning, returning, meetingItself, gossiping, handingOver];
-/** More calls than this for one command, per node and link, mean that the function floods the network. A correct one needs at most half as many. */
+/** More calls than this for one command, per node and link, mean that the function floods the network. */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);
@@ -112,7 +112,7 @@ function startRumourNetwork(loaded: LoadedFunction | null, settings: Settings): 
 	rumourNetwork.start();
 }
 
-/** Wraps the function so that it never throws: its errors are collected, and the message stays unanswered. The wrapper also sends the heartbeats. */
+/** Wraps the function so that it never throws: its errors are collected, and the message stays unanswered. The wrapper also sends heartbeats. */
 function catchErrors(loaded: LoadedFunction, beforeCall: (message: Message) => void) {
 	const errors: FunctionError[] = [];
 	const respond: Respond = (state, message) => {

@@ -10,7 +10,7 @@ export interface Transmission {
 	readonly link: string;
 	readonly from: number;
 	readonly to: number;
-	/** Milliseconds from the start of the broadcast until this copy arrived. */
+	/** Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just after it was sent. */
 	readonly arrivedMs: number;
 	/** The positions of the replay at which it is sent and at which it arrives. */
 	readonly start: number;
@@ -27,9 +27,9 @@ export type Broadcast = ReturnType<typeof broadcastOf>;
 export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
-	/** Why the node does not take part: "starting", "asleep", "stopped", "gone" or "reset since" (the broadcast); "" if it does take part. */
+	/** The label after its name: "starting", "asleep", "stopped", "gone", or "reset since" if it has forgotten this prime; "" if the node runs normally. */
 	readonly absence: string;
-	/** Whether it confirmed the prime; null if it does not report that. */
+	/** Whether it has accepted the prime; null if it does not report to this page. */
 	readonly hasConfirmed: boolean | null;
 	/** Whether it was part of the network when the message was sent. A node that joined later cannot have missed it. */
 	readonly wasPresent: boolean;
@@ -45,7 +45,7 @@ export interface BroadcastProps {
 	readonly fallback: Transmission | null;
 }
 
-/** A copy counts as lost if its receiver has not reported it this long after it was sent. */
+/** A copy counts as lost if its receiver has not reported it this long after it was sent, or after the cluster's last pause. */
 const LOST_AFTER_SECONDS = 1.5;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;
@@ -118,7 +118,7 @@ export function informedNodes({ firstCopies }: Broadcast, position: number): num
 	return [...firstCopies].flatMap(([node, copy]) => (copy === null || copy.end <= position ? node : []));
 }
 
-/** Whether the broadcast has ended without reaching this node, although the node is running and was part of the network. */
+/** Whether the broadcast has ended without reaching this node, although the node runs normally and was part of the network. */
 export function hasMissed({ broadcast, position }: BroadcastProps, { id, absence, wasPresent }: ShownNode): boolean {
 	return broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id);
 }

@@ -8,11 +8,11 @@ import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, typ
 import { countCuts, reachableNodes } from "./reachability.ts";
 import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
 
-/** A silent peer is mentioned after this fraction of the eviction timeout. */
+/** A silent peer is mentioned after this fraction of the time after which nodes evict (drop) it. */
 const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
-/** From this exponent on, a node may confirm a prime from its list of known primes instead of testing it. */
+/** If a test would take too long, a node looks a prime up in its list of known primes. The caption mentions that only from this exponent on. */
 const MIN_LOOKUP_EXPONENT = 100_000;
 /** Beyond these limits it would take too long to try every combination of cuts. */
 const MAX_COUNTED_LINKS = 24;
@@ -20,7 +20,6 @@ const MAX_COUNTED_CUTS = 3;
 const HOW_GOSSIP_WORKS = "Each node passes it on to its neighbours, and they pass it on to theirs.";
 
 interface ExplanationProps {
-	/** The first part, in bold. */
 	readonly emphasis?: ComponentChild;
 	readonly detail?: ComponentChild;
 }
@@ -56,7 +55,7 @@ function isRunning({ absence }: ShownNode): boolean {
 	return absence === "" || absence === "reset since";
 }
 
-/** The caption before the first rumour. */
+/** The caption while there is no broadcast to show. */
 function describeStart(nodes: readonly ShownNode[]): Caption {
 	const started = nodes.filter(({ absence }) => absence !== "starting").length;
 	const running = nodes.filter(isRunning).length;
@@ -119,7 +118,7 @@ function explainCut({ firstCopies }: Broadcast, overCutLink: Transmission | null
 	return { emphasis, detail: "Last time that link carried only duplicates. This is how duplicates make the network robust." };
 }
 
-/** Explains why some nodes missed the rumour. Returns a headline as well if they are cut off. */
+/** Explains why some nodes missed the rumour. Returns a headline as well if all of them are cut off. */
 function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: readonly number[]): Partial<Caption> {
 	const { firstCopies, transmissions, maxHops } = broadcast;
 	const intactLinks = links.filter(({ isCut }) => !isCut);

@@ -95,8 +95,8 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 }
 
 /**
- * Runs the game. The first rumour starts as soon as all nodes are connected. Another one follows whenever the user cuts or restores a link, and when nodes
- * that were cut off have opened a new link. The returned `context` says why the displayed rumour was started, so that the captions can explain its outcome.
+ * Runs the game. In a cluster the first rumour starts as soon as all nodes are connected. Another follows when the user cuts or restores a link in the ring,
+ * and when nodes that were cut off have opened a new link. The returned `context` says why the displayed rumour was started, for the captions.
  */
 function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: ShownNode[], links: ShownLink[], send: SendCommand) {
 	const redraw = useRedraw();
@@ -116,7 +116,7 @@ function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: Sh
 		causes.set(findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }), cause);
 		redraw();
 	};
-	/** Starts a rumour at the same node as the last one, so that the two can be compared. */
+	/** Starts a rumour at the same node as the last one, if that is still running, so that the two can be compared. */
 	const repeatRumour = (cause: Cause): void => {
 		const node = running.find(({ id }) => id === (network.starter ?? network.rumours.at(-1)?.finder)) ?? running[0];
 		if (node !== undefined) void startRumour(node.id, cause);
@@ -162,7 +162,6 @@ function areConnected(nodes: readonly ShownNode[], links: readonly ShownLink[]):
 	return nodes.every(({ id }) => reached.has(id));
 }
 
-/** Runs the effect each time the condition becomes true. */
 function useWhenTrue(condition: boolean, effect: () => void): void {
 	useEffect(() => {
 		if (condition) effect();

@@ -1,5 +1,5 @@
-// The playback state of the gossip view. A broadcast takes only milliseconds, so the view replays it in slow motion. The position of the replay runs from
-// 0 (the message is sent) to 1 (the last copy has arrived).
+// The playback state of the gossip view. A broadcast usually takes only milliseconds, so the view replays it in slow motion. The position of the replay runs
+// from 0 (the message is sent) to 1 (the last copy has arrived).
 import { useRef, useState } from "preact/hooks";
 import { findKey } from "../../http/finds.ts";
 import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";

@@ -1,12 +1,12 @@
 // The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the nodes in a ring, their links, and a dot for each copy of
-// the message that is in transit at `position`, the progress of the replay from 0 to 1. Nodes and links are buttons, and get their colours from CSS classes
+// the message that is in transit at `position`, the progress of the replay from 0 to 1. Nodes and links get their colours from CSS classes
 // (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in <Memo>, which redraws them only when its `stamp` changes.
 import { truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network, type ShownLink } from "../model/network.ts";
 import { type BroadcastProps, hasMissed, informedNodes, progressOf, type ShownNode, type Transmission } from "./broadcast.ts";
 
-/** With more nodes than this, the names point outwards like spokes. */
+/** With more nodes than this, up to MAX_NODES_WITH_NAMES, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
 const MAX_NODES_WITH_NAMES = 64;

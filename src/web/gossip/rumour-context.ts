@@ -12,7 +12,7 @@ export type Cause =
 	| { readonly kind: "cut" | "restored link" | "new link"; readonly link: ShownLink };
 
 export type RumourContext = Cause & {
-	/** If the cause is a cut, the previous rumour from the same node; otherwise null. */
+	/** If the cause is a cut, the previous rumour from the same node, if there is one; otherwise null. */
 	readonly previous: Broadcast | null;
 	/** All links at the time when the rumour started. */
 	readonly links: readonly ShownLink[];
@@ -37,7 +37,7 @@ function previousRumour({ find }: Broadcast): Broadcast | null {
 	return previous === undefined ? null : broadcastOf(previous, network, Date.now() / 1_000);
 }
 
-/** Returns the links that the nodes have opened since the first rumour in a connected network. Links of nodes that joined later do not count. */
+/** Returns the links that the nodes have opened since the first rumour in a connected network. Cut links and those of later nodes do not count. */
 export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): readonly ShownLink[] {
 	const initial = useRef<{ readonly keys: ReadonlySet<string>; readonly nodes: ReadonlySet<number | null> } | null>(null);
 	if (isConnected && network.rumours.length > 0)
@@ -54,7 +54,7 @@ export function findBridge(newLinks: readonly ShownLink[], { links }: RumourCont
 	return newLinks.find(({ a, b }) => reached.has(a) !== reached.has(b));
 }
 
-/** Returns the transmission over this link that gave a node its first copy; null if the link carried only duplicates. */
+/** Returns the transmission over this link that gave a node its first copy; null if there is none. */
 export function firstCopyOver({ firstCopies }: Broadcast, { key }: ShownLink): Transmission | null {
 	return [...firstCopies.values()].find((copy) => copy?.link === key) ?? null;
 }

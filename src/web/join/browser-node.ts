@@ -4,7 +4,7 @@ import type { NetworkInfo } from "../../http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
 import type { NodeStatus, ToNode } from "./node-worker.ts";
 
-/** Enough connections for one of them to fail. */
+/** How many nodes this one connects to. With several, it stays in the network if a link fails. */
 const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
 /** The names of new visitors are requested at most this often. */

@@ -1,4 +1,4 @@
-// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out the nodes that it reaches only indirectly.
+// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out some nodes that it reaches only indirectly.
 import { truncate } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";

@@ -44,7 +44,7 @@ export interface NodeStatus extends TestStatus {
 	readonly peers: readonly number[];
 	/** How long a test of benchmarkExponent takes on this device; null until it has run. */
 	readonly benchmarkSeconds: number | null;
-	/** The primes that the node has accepted. `seconds` is the duration of its test; null if it was not tested during this visit. */
+	/** The primes that the node has accepted. `seconds` is the duration of its test; null unless the other worker tested it during this visit. */
 	readonly primes: readonly { readonly exponent: number; readonly isOwnFind: boolean; readonly seconds: number | null }[];
 	readonly broadcast: PassingBroadcast | null;
 }
@@ -89,7 +89,7 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 		const outcome = await tester.test(exponent);
 		if (outcome !== null) feed({ type: "tested", exponent, outcome });
 	};
-	/** Verifies a peer's claim. The outcome of a real test is passed on, since it also counts as a result of this node. */
+	/** Verifies a peer's claim. The outcome of a test in the other worker is passed on, since it also counts as a result of this node. */
 	const check = async (exponent: number): Promise<void> => {
 		if (exponent < MIN_ENGINE_EXPONENT)
 			return feedLater({ type: "verdict", exponent, verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null });

@@ -101,7 +101,6 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 	);
 }
 
-/** What the node is testing, or why it is not. */
 function Work({ node }: { readonly node: BrowserNode }) {
 	const { testing, testCount, primes } = node.status;
 	const found = primes.filter(wasFoundDuringVisit).length;

@@ -38,7 +38,7 @@ export function feed(input: Input): void {
 	driver?.feed(input);
 }
 
-/** For handlers of the node's outputs: the node must finish one input before it gets the next. */
+/** For handlers of the node's outputs: lets the node finish the current input before it gets this one. */
 export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }

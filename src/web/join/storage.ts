@@ -3,7 +3,7 @@
 // to IndexedDB for the next visit. Without IndexedDB, as in some private windows, each visit starts empty.
 //
 // IndexedDB has two object stores. "pages" holds the batches by [key, seq]; stored data calls a batch a page. "values" holds everything else by name.
-import type { Records } from "../../node/driver.ts";
+import type { Records as StateChange } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
@@ -14,7 +14,7 @@ import { findersIn, packRecord } from "../../search/record.ts";
 import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
 
 /**
- * The node's state apart from the journals, stored as the single value "notes". It also has the trusted keys (`known`), the rejected keys (`wrong`), the
+ * The node's small lists, stored together as the value "notes". The inherited fields are the trusted keys (`known`), the rejected keys (`wrong`), the
  * node's reservation of exponents (`lease`), and its results that are in no batch yet (`unwritten`). A fork is two conflicting batches signed by one key.
  */
 interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery" | "forks"> {
@@ -76,22 +76,22 @@ export class BrowserStorage {
 			for (const { batch } of batches) {
 				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...finder, key: journalIndex });
 				for (const record of recordsOf(batch)) {
-					const { kind, high, low, shift } = packRecord(record);
-					rows.push(journalIndex, record.exponent, kind, high, low, shift);
+					const { kind, high: residueHigh, low: residueLow, shift: testShift } = packRecord(record);
+					rows.push(journalIndex, record.exponent, kind, residueHigh, residueLow, testShift);
 				}
 			}
 		return { rows: Uint32Array.from(rows), finders };
 	}
 
 	/** Applies a change of the node's state in one transaction. Resolves when it is committed. */
-	async store(change: Records): Promise<void> {
+	async store(change: StateChange): Promise<void> {
 		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
 		for (const key of dropKeys) this.#journals.delete(key);
 		const added = batches.filter((batch) => this.#append(batch));
 		const notes = this.#notes;
 		this.#notes = {
 			...notes,
-			// Replaces `known` and `wrong`, if they have changed.
+			// `standing` holds the new `known` and `wrong`, if they have changed.
 			...change.standing,
 			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
 			lease: change.lease ?? notes.lease,
@@ -107,7 +107,7 @@ export class BrowserStorage {
 		await committed(transaction);
 	}
 
-	/** Returns as many of the batches that a peer wants as fit into one message, and the rest of its request. */
+	/** Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are not stored here are skipped. */
 	readBatches(wants: readonly Want[]): BatchesRead {
 		const batches: Batch[] = [];
 		let bytes = 0;

@@ -1,6 +1,6 @@
 // The page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the class has admitted the student and there is a
 // function to run. It relays the node's link events over one WebSocket to the teacher's program, and reports the student's progress there (see
-// src/lab/programs/messages.ts). After an interruption it reconnects, and gets the same node id again.
+// src/lab/programs/messages.ts). After an interruption it reconnects, and asks for the same node id again.
 import type { TeacherMessage, StudentMessage, LinkEvent } from "../../lab/programs/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
 import type { Grade } from "../exercise/rules.ts";
@@ -144,7 +144,7 @@ export class StudentNode {
 	}
 }
 
-/** Identifies this browser, so that a student who comes back gets the same id. Without localStorage each visit has a new key. */
+/** Identifies this browser, so that a student who comes back under the same name gets the same id. Without localStorage each visit has a new key. */
 function loadBrowserKey(): string {
 	const newKey = [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("");
 	try {

@@ -75,7 +75,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 			respond,
 			random: Math.random,
 			refutes: failsQuickCheck,
-			// Claims take no time: they are not tested, but looked up in the list of known primes.
+			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known primes.
 			secondsPerCheck: () => 0,
 			// The next six are unused, since this node has no key and does not take part in a shared search.
 			challenge: () => "",

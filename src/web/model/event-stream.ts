@@ -1,5 +1,5 @@
-// Subscribes the live page to the server-sent events of GET /nodes/events. All tabs of a browser share one stream, which a SharedWorker holds
-// (event-stream-worker.ts): a browser opens only six connections to a host, so with one stream per tab the seventh tab would not load.
+// Subscribes the live page to the server-sent events of GET /nodes/events. If possible, all tabs of a browser share one stream, which a SharedWorker holds
+// (event-stream-worker.ts): a browser opens only six HTTP/1.1 connections to a host, so with one stream per tab the seventh tab would not load.
 /* oxlint-disable unicorn/require-post-message-target-origin -- the port of a worker takes no origin */
 
 /** An event with its JSON text, or whether the connection to the server is lost. */
@@ -29,7 +29,7 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 	};
 }
 
-/** Calls back with everything that the server sends. The tabs share a stream if the browser has SharedWorker. */
+/** Calls back with each event, and when the connection is lost or restored. The tabs share a stream if the browser has SharedWorker. */
 export function followServer(onUpdate: (update: StreamUpdate) => void): void {
 	const url = new URL("nodes/events", location.href).href;
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);

@@ -1,5 +1,5 @@
 // The page's model of the network. The server's events update it through apply(), and all views are drawn from it. It also holds the little UI state
-// that several views share. Its lists have a maximum length, so a page can stay open indefinitely.
+// that several views share. Its lists of primes, test broadcasts and speeds have a maximum length, since a page may stay open for weeks.
 //
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such as a student's program or a phone,
 // has no HTTP interface that the server follows, so the page knows only what the watched nodes report about it (ForeignNode).
@@ -14,7 +14,7 @@ import { NodeRecord } from "./node-record.ts";
 const MAX_FINDS = 50;
 const MAX_SPEED_SAMPLES = 1_000;
 const MAX_FOREIGN_NODES = 24;
-/** A foreign node stays visible for this long after its last message. */
+/** A foreign node without a link stays visible for this long after its last message. */
 const GONE_SHOWN_SECONDS = 600;
 
 /** The schema of the event "cluster", written as an example: parseLike() takes the type and the default of each field from it. */
@@ -63,6 +63,7 @@ export class Network {
 	replayedKey: string | null = null;
 	/** The node that starts the next rumour; null for the one that started the last. */
 	starter: number | null = null;
+	/** Whether the user has cut a link in the gossip view since the page was opened. */
 	hasUserCut = false;
 
 	/** Called after changes that should be visible at once. The frequent events "state" and "message" wait for the page's periodic redraw. */
@@ -170,7 +171,7 @@ export class Network {
 		this.speeds = [...this.speeds, ...samples.filter(({ at }) => at > latest)].slice(-MAX_SPEED_SAMPLES);
 	}
 
-	/** If a watched node's log line involves a foreign node, adds it to that node's log, with its direction reversed. */
+	/** If a watched node's log line involves a foreign node, adds it to that node's log. The direction of a message is reversed. */
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
 		if (line.kind === "fault") logOf(line.peer)?.append([line]);

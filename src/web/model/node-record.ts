@@ -1,5 +1,5 @@
 // What the page knows about one node: its last state, its latest messages, and whether it responds. Network (network.ts) updates it from the server's
-// events. All lists have a maximum length, whatever the node sends.
+// events. The lists of messages and violations have a maximum length, whatever the node sends.
 import { type Violation, type LogLine, type Message, readLine, readState, type ShownState } from "../../http/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { isRoutine } from "./routine-messages.ts";
@@ -34,10 +34,9 @@ export class NodeRecord {
 	/** Protocol violations by its peers. */
 	violations: readonly Violation[] = [];
 	violationCount = 0;
-	/** The message types seen so far. */
-	readonly types = new Set<string>();
+	readonly messageTypes = new Set<string>();
 	#clockLagSeconds = 0;
-	/** The values of the last call of addEntries(). */
+	/** The arguments of the last call of addEntries(). */
 	#boot = "";
 	#sequence = 0;
 
@@ -92,6 +91,6 @@ export class NodeRecord {
 		this.messages = messages.concat(this.messages).slice(0, MAX_MESSAGES);
 		this.notable = notable.concat(this.notable).slice(0, MAX_NOTABLE_MESSAGES);
 		this.violationCount += violations.length;
-		for (const { type } of messages.toReversed()) if (this.types.size < MAX_TYPES) this.types.add(type);
+		for (const { type } of messages.toReversed()) if (this.messageTypes.size < MAX_TYPES) this.messageTypes.add(type);
 	}
 }

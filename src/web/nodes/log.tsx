@@ -89,7 +89,7 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 					onChange={(event) => setFilter(event.currentTarget.value)}
 				>
 					<option value={ALL}>All messages, summarised</option>
-					{[...node.types].sort().map((type) => (
+					{[...node.messageTypes].sort().map((type) => (
 						<option key={type}>{type}</option>
 					))}
 					{node.violationCount > 0 && <option value={VIOLATIONS}>{plural(node.violationCount, "protocol violation")}</option>}
@@ -147,7 +147,7 @@ function announcesPrime(row: Row | undefined): row is Message {
 	return row?.kind === "message" && row.type === "PRIME" && (row.data ?? 0) > 2;
 }
 
-/** If the row announces a prime, switches to the gossip view, which shows how that prime spread. */
+/** If the row announces a prime, switches to the gossip view, which shows how that prime spread if the page has a record of it. */
 function replayPrime(row: Row | undefined): void {
 	if (!announcesPrime(row)) return;
 	network.replayedKey = String(row.data);

@@ -81,7 +81,7 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
 /** Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it searches above the exponent `above`. */
 export function idleReason({ awake, key, search }: ShownState): string {
 	if (!awake) return "sleeping";
-	// Only other implementations have no key, and they do not report their tests.
+	// A node that reports no key is taken for another implementation, which does not report its tests either.
 	if (key === "") return "not reported";
 	if (search.workers === 0) return "not searching";
 	if (search.next_look !== null) return `paused for another ${secondsUntil(search.next_look)} s`;
@@ -89,7 +89,7 @@ export function idleReason({ awake, key, search }: ShownState): string {
 	return search.isShared ? "short tests" : `small exponents above ${formatInt(search.above)}`;
 }
 
-/** A collapsed section: the node's key, its trust in other keys, and the fields of its state that are not shown elsewhere. */
+/** A collapsed section: the node's key, its trust in other keys, some counters, and the fields of its state that the page has no view for. */
 export function MoreFields({ state }: { readonly state: ShownState }) {
 	const { isCopied, copy } = useClipboard();
 	const { standing, isShared, tests_done, checks_done, squarings_done, workers } = state.search;

@@ -65,7 +65,7 @@ export function Nodes() {
 	);
 }
 
-/** What the node's process wrote before it exited; "" if the cluster reports nothing. */
+/** The last lines that the node's process wrote to stderr before it exited; "" if the cluster reports nothing. */
 function lastOutputOf(node: NodeRecord): string {
 	return network.processOf(node)?.last_words.trim() ?? "";
 }

@@ -23,7 +23,7 @@ const SUMMARISED_VISIT_KEY = "gimps-node since";
 const MIN_ABSENCE_SECONDS = 120;
 
 export function Search() {
-	// Progress is shown as the best-informed node of the shared search reports it.
+	// Progress is shown as the best-informed node of the shared search reports it: the one that stores the most results.
 	const [reporter] = network.states.filter(({ search }) => search.isShared).toSorted((a, b) => b.search.records - a.search.records);
 	const search = reporter?.search;
 	const remaining = search === undefined ? null : describeRemaining(search);
@@ -51,7 +51,7 @@ export function Search() {
 
 /**
  * Summarises what has happened since the user last saw this view, if that was a while ago. The summary stays until the user closes it, even after a reload.
- * `resolvedCount` is the number of exponents that have a result; null if no node has reported it yet.
+ * `resolvedCount` is the number of exponents that have a recorded result; null if no node reports it.
  */
 function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | null }) {
 	/** The time of the summarised visit in Unix seconds, and the resolvedCount at that time. */
@@ -91,7 +91,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 	);
 }
 
-/** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, or is done. */
+/** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, is done, or is not reported. */
 function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
 	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
 	// The strip divides the range into columns, and counts the open exponents in each. A test of p takes about p squarings. The speed was measured at the
@@ -109,7 +109,7 @@ function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
-	// A node's estimate for the whole network is a five-minute average that starts at 0. It is used only if some nodes do not report to this page.
+	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only if some nodes do not report to this page.
 	const estimates = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
 	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
@@ -136,7 +136,7 @@ function describeLatestPrime() {
 	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${formatDuration(age)} ago.`];
 }
 
-/** The key figures of the whole search. `settled` counts the exponents that have a result, by its kind. */
+/** The key figures of the whole search. `settled` counts the results by kind, and `strip` does so for each column (interval) of the range. */
 function Progress({ frontier, strip, settled }: ShownSearch) {
 	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
 	/** The highest column of the strip that has any result; -1 if none has. */
@@ -161,7 +161,7 @@ function Progress({ frontier, strip, settled }: ShownSearch) {
 	);
 }
 
-/** What each node is working on, and how fast. Relays, the nodes without workers, are only counted. */
+/** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
 function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));

@@ -14,15 +14,14 @@ type TimeScale = (at: number) => number;
 
 interface TimeChartProps {
 	readonly caption: ComponentChild;
-	/** Describes the chart to screen readers. */
-	readonly label: string;
+	readonly ariaLabel: string;
 	/** The time of the earliest data, if there is any. The chart ends at the present. */
 	readonly start: number | undefined;
 	readonly drawData: (x: TimeScale) => ComponentChild;
 }
 
 /** The frame of both charts: the caption and the time axis. */
-function TimeChart({ caption, label, start, drawData }: TimeChartProps) {
+function TimeChart({ caption, ariaLabel, start, drawData }: TimeChartProps) {
 	const { box, width, svgSize } = useDrawingSize();
 	const plotWidth = width - CHART.marginLeft - CHART.marginRight;
 	const { from, to, ticks } = timeAxis(start ?? nowSeconds(), nowSeconds(), plotWidth);
@@ -39,7 +38,7 @@ function TimeChart({ caption, label, start, drawData }: TimeChartProps) {
 		<figure>
 			<figcaption>{caption}</figcaption>
 			<div ref={box}>
-				<svg {...svgSize(CHART.height)} role="img" aria-label={`${label} since ${formatDate(from)}`}>
+				<svg {...svgSize(CHART.height)} role="img" aria-label={`${ariaLabel} since ${formatDate(from)}`}>
 					{width > 0 && [axis, drawData(x)]}
 				</svg>
 			</div>
@@ -47,7 +46,7 @@ function TimeChart({ caption, label, start, drawData }: TimeChartProps) {
 	);
 }
 
-/** A dot for each prime, in one row for each finder. */
+/** A dot for each of the latest primes, in one row for each finder. */
 export function PrimesChart() {
 	const { finds, nodes } = network;
 	const finders = [...new Set(finds.map(({ finder }) => finder))].toSorted((a, b) => a - b);
@@ -68,10 +67,10 @@ export function PrimesChart() {
 				</g>
 			);
 		});
-	return <TimeChart caption="Primes found" label={plural(finds.length, "prime")} start={finds[0]?.found} drawData={drawData} />;
+	return <TimeChart caption="Primes found" ariaLabel={plural(finds.length, "prime")} start={finds[0]?.found} drawData={drawData} />;
 }
 
-/** A line for each node, and one for their total. The server's samples go back to before the page was opened. */
+/** A line for each node and, if there are several, one for their total. The server's samples go back to before the page was opened. */
 export function SpeedChart() {
 	const { speeds, nodes } = network;
 	const totals = speeds.map(({ squarings }) => sum(squarings));
@@ -103,5 +102,5 @@ export function SpeedChart() {
 		);
 	};
 	const caption = ["Speed ", <span class="soft">{`in squarings per second; ${formatCompact(totals.at(-1) ?? 0)} in total`}</span>];
-	return <TimeChart caption={caption} label="Squarings per second of each node" start={speeds[0]?.at} drawData={drawData} />;
+	return <TimeChart caption={caption} ariaLabel="Squarings per second of each node" start={speeds[0]?.at} drawData={drawData} />;
 }
