@@ -75,6 +75,13 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		expect(await caption()).toContain("on its own");
 	});
 
+	test("does not count the messages that are lost on a cut link as duplicates", async () => {
+		await openAt("#cut=5002-5009");
+		await heading("Can you stop it?");
+		// 11 messages are first copies, and one is lost in each direction of the cut link.
+		expect(await caption()).toMatch(/25 messages; 12 .*duplicates/);
+	});
+
 	test.each(["#nodes=3", "#nodes=200&links=4", "#nodes=nonsense&links=-1&cut=x,5001-9999&starter=7"])(
 		"runs the network of %s",
 		async (address) => {

@@ -95,12 +95,11 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 		return { headline: `It ${reachedAll} again`, emphasis: describeNewLink(context.link), detail: "No server told it to." };
 	if (context.kind === "cut" && context.previous !== null)
 		return { headline: `It still ${reachedAll}`, ...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback) };
-	const duplicates = transmissions.filter(({ outcome }) => outcome !== "first copy").length;
+	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
 	const lastMs = Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0));
-	const cost =
-		duplicates === 0
-			? "Each message reached a new node."
-			: [`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `, <dfn>duplicates</dfn>, "."];
+	const cost = transmissions.every(({ outcome }) => outcome === "first copy")
+		? "Each message reached a new node."
+		: [`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `, <dfn>duplicates</dfn>, "."];
 	const emphasis = `It ${reachedAll} in ${formatElapsed(lastMs / 1_000)}.`;
 	if (network.cluster === null) return { headline: `It ${reachedAll}`, emphasis, detail: cost };
 	const cuts = network.cluster.cut.length;
