@@ -1,4 +1,4 @@
-// The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes that do not share work use it for
+// The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes in the mode "alone" use it for
 // everything; the shared search uses it for the exponents that are too small to share. Several exponents are tested at the same time, but a prime is
 // reported only after all smaller exponents are done.
 import { candidatesAbove, LARGEST_EXPONENT } from "./exponents.ts";
@@ -8,17 +8,17 @@ import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } 
 type SoloOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
 export type SoloInput =
-	/** Starts searching above this exponent. Tests of lower exponents are cancelled. */
+	/** Searches for the first prime with an exponent greater than `above`. Replaces a running search. */
 	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
 type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
-	/** The search ended without a prime: a test failed, or no exponent is left. */
+	/** The search ended without a prime: a test failed, or a range without an upper bound has reached LARGEST_EXPONENT. */
 	| { readonly type: "search-ended"; readonly above: number };
 
 export class SoloSearch {
 	readonly #options: SoloOptions;
-	/** Called for each tested exponent, in ascending order. */
+	/** Called with the results of a search in ascending order, up to its first prime. */
 	readonly #onDone: (exponent: number, isPrime: boolean) => void;
 	/** Whether all exponents up to the end of the range are done. */
 	isDone: boolean;
@@ -50,7 +50,7 @@ export class SoloSearch {
 		return this.#outputs;
 	}
 
-	/** If the search only moves up, the tests that are still needed keep running. */
+	/** If the search moves up, the tests that are still needed keep running. If it moves down, all tests are cancelled. */
 	#start(above: number): void {
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
@@ -79,6 +79,7 @@ export class SoloSearch {
 		}
 		// If no test is running, the candidates are used up, unless this node runs no tests at all.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
+		// A range without an upper bound cannot be completed: the larger exponents remain, but the engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();
 		this.#stop();
 		this.isDone = true;

@@ -57,7 +57,7 @@ export function recordsOf({ records }: Pick<Batch, "records">): ResultRecord[] {
 	return records.flatMap(resultsIn);
 }
 
-/** The fields of a JSON object; none for any other value. */
+/** The fields of a JSON object; none for null or a primitive value. */
 export function fieldsOf(value: unknown): { readonly [name: string]: unknown } {
 	return typeof value === "object" && value !== null ? { ...value } : {};
 }

@@ -11,7 +11,7 @@ const MAX_K = 40;
 const WHEEL = 8 * 3 * 5 * 7 * 11 * 13;
 const FIRST_PRIMES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
 
-/** The exponents above the given one that pass the quick check, in order. */
+/** The exponents above the given one that pass the quick check, in ascending order up to LARGEST_EXPONENT. */
 export function* candidatesAbove(exponent: number): Generator<number> {
 	if (exponent < 2) yield 2;
 	for (let candidate = exponent < 3 ? 3 : exponent + 1 + (exponent % 2); candidate <= LARGEST_EXPONENT; candidate += 2)
@@ -41,7 +41,7 @@ export function hasSmallFactor(exponent: number): boolean {
 	return false;
 }
 
-/** A cheap filter: a factor of 2^p - 1 is 1 or 7 modulo 8, and for a prime p > 3 it is not a multiple of 3, 5, 7, 11 or 13. */
+/** A cheap filter: for a prime p > 3, a factor of 2^p - 1 is 1 or 7 modulo 8, and is not a multiple of 3, 5, 7, 11 or 13. */
 function mayDivide(factor: number): boolean {
 	if (factor % 8 !== 1 && factor % 8 !== 7) return false;
 	return factor % 3 !== 0 && factor % 5 !== 0 && factor % 7 !== 0 && factor % 11 !== 0 && factor % 13 !== 0;
@@ -97,7 +97,7 @@ export function dividesMersenne(exponent: number, factor: string): boolean {
 
 /** To square a number, one operand is split into a high and a low part at this value, so that both partial products are exact. */
 const SPLIT = 2 ** 17;
-/** Such a small power can be squared without reducing it. */
+/** A power below this can be squared without reducing it. */
 const NO_REDUCTION_BELOW = 4_096;
 
 /**
@@ -132,7 +132,7 @@ function powerModuloBig(base: bigint, exponent: bigint, modulus: bigint): bigint
 	return result;
 }
 
-/** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). They are used to judge claims, not to find primes. */
+/** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). */
 const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941, 11_213, 19_937, 21_701,
 	23_209, 44_497, 86_243, 110_503, 132_049, 216_091, 756_839, 859_433, 1_257_787, 1_398_269, 2_976_221, 3_021_377, 6_972_593, 13_466_917,

@@ -2,7 +2,7 @@
 // In short: a node reserves blocks of neighbouring exponents by announcing a lease, tests them, and publishes the results in its journal, a signed
 // append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the messages that carry all this (payloads.ts).
 
-/** Every node tests the exponents below this one itself: each test takes a millisecond or two at most, which is cheaper than a message about it. */
+/** Exponents below this one are not shared. A node tests them itself: a test takes a millisecond or two, which is cheaper than a message about it. */
 export const MIN_SHARED_EXPONENT = 4_096;
 
 /** A node takes blocks for about this much work at a time, according to its own measured speed. */
@@ -18,14 +18,14 @@ export const MAX_BLOCKS_PER_LEASE = 64;
 /** A lease takes less than 1 KiB, so this many fit into a line of 64 KiB. */
 export const MAX_LEASES_PER_MESSAGE = 64;
 
-/** A result waits up to this long to be written in a batch. A crash can lose that much work; a shorter interval would produce more batches. */
+/** A result normally waits up to this long to be written in a batch. A crash can lose that much work; a shorter interval would produce more batches. */
 export const BATCH_INTERVAL_MS = 5_000;
-/** When a node has this many journals, it deletes journals of untrusted keys to make room for new ones. */
+/** When a node has this many journals, it deletes journals of untrusted or rejected keys to make room for new ones. */
 export const MAX_JOURNALS = 10_000;
 /** When a bounded collection is full, this fraction of it is evicted at once, so that eviction is rare. */
 export const EVICTION_FRACTION = 1 / 16;
 
-/** A head identifies the last batch of one journal. This many make a HAVE of 16 KiB. */
+/** A head identifies the last batch of one journal. This many make a HAVE of about 16 KiB. */
 export const MAX_HEADS_PER_MESSAGE = 256;
 /** A want is a request for consecutive batches of one journal. */
 export const MAX_BATCHES_PER_WANT = 8;
@@ -38,14 +38,14 @@ export const WANT_TIMEOUT_MS = 10_000;
 
 /** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
 export const PROOF_PIECE_BYTES = 24_576;
-/** How many proof files a node fetches or checks at the same time, and how many it sends to one peer. A file is up to 450 MB long. */
+/** How many proof files a node fetches or checks at the same time, and how many it sends to one peer. A file is up to 455 MB long. */
 export const MAX_CONCURRENT_PROOFS = 4;
 
 /** A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a new network would run twice as many tests. */
 export const CONFIRMATIONS_FOR_TRUST = 3;
 /** A node does not repeat a test that takes longer than this just to find out whether a key can be trusted. */
 export const MAX_TRUST_CHECK_MS = 60_000;
-/** The fraction of the results of trusted keys that other nodes test again. */
+/** The default fraction of the results of trusted keys that other nodes test again. */
 export const DOUBLE_CHECK_SHARE = 1 / 20;
 /** Tests longer than MAX_TRUST_CHECK_MS are repeated only up to this multiple of the lowest open exponent, so results far above cannot stall the search. */
 export const MAX_CHECK_FRONTIER_RATIO = 2;

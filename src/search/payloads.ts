@@ -20,16 +20,16 @@ export const SHARED_VERSION = 2;
 
 // HAVE and WANT
 
-/** The last batch of a journal that the sender has. The start of its hash reveals whether two nodes have different versions of it. */
+/** The last batch of a journal that the sender has. The first 6 characters of its hash (base64url) reveal whether two nodes have different versions of it. */
 export type Head = readonly [key: string, seq: number, hashPrefix: string];
 
 export interface Have {
 	readonly heads: readonly Head[];
 	/** Keys for which the sender has the proof of a fork. */
 	readonly forks: readonly string[];
-	/** A checksum of the last batches of all keys that the sender trusts. Nodes with the same checksum have the same batches of these keys. */
+	/** A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to mean equal batches of these keys. */
 	readonly sum?: number | undefined;
-	/** How many valid leases the sender knows. If that is enough, the receiver sends only its own lease. */
+	/** How many valid leases the sender knows. If it knows most of them, the receiver need not send them all. */
 	readonly leases?: number | undefined;
 	/** The version that the sender uses. */
 	readonly version?: number | undefined;
@@ -93,7 +93,6 @@ export interface SignedLease {
 	readonly sig: string;
 }
 
-/** The text that is signed. */
 export function leaseText({ key, number, cells, seconds }: Omit<SignedLease, "sig">): string {
 	return JSON.stringify(["gimps-node lease", key, number, cells, seconds]);
 }
@@ -121,7 +120,7 @@ function readSignedLease(value: unknown): SignedLease | undefined {
 
 /** A proof file, as a batch describes it. */
 export interface Proof {
-	/** Checking the proof takes 2^-power of the time of the test. */
+	/** Checking the proof takes about 2^-power of the time of the test. */
 	readonly power: number;
 	readonly bytes: number;
 	/** The SHA-256 of the file, 43 characters of base64url. */
@@ -145,6 +144,8 @@ export interface ProofPiece {
 const MAX_POWER = 12;
 /** A proof file consists of a text header and power + 1 residues. */
 const MAX_HEADER_BYTES = 128;
+/** A generous bound for a position in a proof file. */
+const MAX_POSITION = (MAX_POWER + 2) * LARGEST_EXPONENT;
 
 /** The record that describes a proof. In the journal it follows the record of the residue. */
 export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): WireRecord {
@@ -162,13 +163,13 @@ export function proofsOf({ records }: Batch): PublishedProof[] {
 
 export function readProofPiece(value: unknown): ProofPiece | undefined {
 	const { hash, at, bytes } = fieldsOf(value);
-	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > (MAX_POWER + 2) * LARGEST_EXPONENT) return undefined;
+	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
 	if (bytes === undefined) return { hash, at };
 	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) return undefined;
 	return { hash, at, bytes };
 }
 
-/** Without padding. */
+/** The length of this many bytes in base64 without padding. */
 export function base64Length(bytes: number): number {
 	return Math.ceil((4 * bytes) / 3);
 }

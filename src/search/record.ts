@@ -23,13 +23,13 @@ export interface ResidueRecord {
 	readonly exponent: number;
 	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(N-1) mod N (GIMPS's "type 1") for PRP. */
 	readonly res64: string;
-	/** The number of bits by which the start value was shifted to the left. Two tests with different shifts do not suffer the same hardware error. */
+	/** The number of bits by which the start value was shifted to the left. With different shifts, two tests hardly ever suffer the same error. */
 	readonly shift: number;
 	/** Set if the journal's owner checked another key's proof of a PRP test instead of running the test. The shift is then 0. */
 	readonly isByProof?: true;
 }
 
-/** A witness statement: the keys that had reserved an exponent when the journal's owner first learned of its prime. */
+/** A witness statement: the keys that were working on an exponent when the journal's owner first learned of its prime. */
 export interface FinderRecord {
 	readonly exponent: number;
 	/** Ed25519 public keys, at most MAX_FINDERS. The most likely finder comes first. */
@@ -39,13 +39,12 @@ export interface FinderRecord {
 /** The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders) and P (proof, see payloads.ts). */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
-/** Including the exponent and the kind. */
+/** The exponent and the kind count as fields. */
 const MAX_RECORD_FIELDS = 8;
 export const MAX_FINDERS = MAX_RECORD_FIELDS - 2;
 /** Factors from trial factoring are much shorter, but P-1 may find long ones. */
 const MAX_FACTOR_DIGITS = 100;
 
-/** Whether the record claims that 2^exponent - 1 is prime. */
 export function claimsPrime(record: ResultRecord): boolean {
 	return record.kind !== "factor" && isResidueOfPrime(record.kind, record.res64);
 }
@@ -157,7 +156,7 @@ function isResidue(value: unknown): boolean {
 /** No factor is added to a text that is longer than this, so that the record fits into a batch of 32 KiB. */
 const FULL_LIST_LENGTH = 30 * 1_024;
 
-/** Packs the factors into as few records as possible. The exponents must be strictly ascending. */
+/** Packs the factors into a few long records. The exponents must be strictly ascending. */
 export function packFactors(factors: readonly ListedFactor[]): WireRecord[] {
 	const lists: WireRecord[] = [];
 	let first = 0;

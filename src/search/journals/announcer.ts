@@ -13,7 +13,7 @@ import type { PartnerState } from "./partners.ts";
 export const ANNOUNCE_TIMING = { delayMs: 500, minIntervalMs: 2_000 };
 export const ANNOUNCE_FANOUT = 4;
 export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
-/** At the end of a search, checksums are sent as fast as the partners' rate limit for HAVE allows. */
+/** At the end of a search, a new checksum is sent without delay. The interval is for the partners' rate limit on HAVE. */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 
 export class Announcer {
@@ -45,7 +45,7 @@ export class Announcer {
 		}
 		if (now >= this.#finalChecksums.dueAt) {
 			this.#finalChecksums.onRun(now);
-			this.updateChecksum(partners.active());
+			this.sendChecksumIfNew(partners.active());
 		}
 	}
 
@@ -77,12 +77,11 @@ export class Announcer {
 		this.#sendChecksum([partner], { leases: leaseCount });
 	}
 
-	/** Sends the current checksum to those of the partners that have not been sent it yet. */
-	updateChecksum(partners: readonly PartnerState[]): void {
+	sendChecksumIfNew(partners: readonly PartnerState[]): void {
 		this.#sendChecksum(partners.filter(({ sentChecksum }) => sentChecksum !== this.#journals.table.checksum));
 	}
 
-	/** At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent every change of the checksum. */
+	/** At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent the checksum when it changes. */
 	onRangeResolved(now: number): void {
 		const { partners, table } = this.#journals;
 		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum)) this.#finalChecksums.request(now);
@@ -92,13 +91,12 @@ export class Announcer {
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, dependencies } = this.#journals;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
+		// partner.heads is what the partner is known to have; partner.announcedHeads is what this node has told it about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);
-		const unannounced = missing.filter(({ key, seq }) => partner.announcedHeads.get(key) < seq);
-		// The partner may have lost earlier announcements, so some are repeated, starting at a random position.
-		const announced = missing.filter(({ key, seq }) => partner.announcedHeads.get(key) >= seq);
-		const start = Math.floor(dependencies.random() * announced.length);
-		const repeated = [...announced.slice(start), ...announced.slice(0, start)].slice(0, MAX_HEADS_PER_MESSAGE);
-		this.#sendHeads(partner, [...new Set([...listed, ...unannounced, ...repeated])]);
+		const wasAnnounced = ({ key, seq }: Journal): boolean => partner.announcedHeads.get(key) >= seq;
+		// The partner may have lost earlier announcements, so some are repeated.
+		const repeated = randomSlice(missing.filter(wasAnnounced), MAX_HEADS_PER_MESSAGE, dependencies.random);
+		this.#sendHeads(partner, [...new Set([...listed, ...missing.filter((journal) => !wasAnnounced(journal)), ...repeated])]);
 	}
 
 	/** The checksum does not cover untrusted journals. One of them may belong to the partner, which needs to know its head if it has lost its database. */
@@ -125,4 +123,10 @@ export class Announcer {
 		const payload = { msg_type: "HAVE", data: { ...have, version: SHARED_VERSION } } as const;
 		if (to.length > 0) this.#journals.dependencies.emit({ type: "send", to, payload });
 	}
+}
+
+/** Up to `count` consecutive items from a random position, wrapping around at the end. */
+function randomSlice<Item>(items: readonly Item[], count: number, random: () => number): Item[] {
+	const start = Math.floor(random() * items.length);
+	return [...items.slice(start), ...items.slice(0, start)].slice(0, count);
 }

@@ -1,6 +1,6 @@
 // Downloads the batches that this node is missing. A journal is the signed log of one key's results, and consists of numbered batches. When a partner (a
 // peer in the shared search) announces that it has more of a journal, the key is queued. In each round of requests, queued journals are requested with
-// WANT, each from a single partner. A batch that arrives in a RESULT is appended if its signature is valid and it contains the hash of the previous batch.
+// WANT, each from a single partner. A batch that arrives in a RESULT is appended only if its signature is valid and it has the hash of the previous one.
 import type { Batch, HashedBatch } from "../batch.ts";
 import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
@@ -11,7 +11,7 @@ import type { PartnerState } from "./partners.ts";
 
 /** Batches that are requested but have not arrived are "in flight". This many of the largest size fill three quarters of a link's send queue. */
 const MAX_IN_FLIGHT_PER_LINK = 24;
-/** Batches of untrusted keys are requested only while the link has fewer in flight, so that trusted journals never wait behind a flood. */
+/** Batches of untrusted keys are requested only while the link has fewer in flight, which leaves room for trusted journals during a flood. */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
@@ -47,14 +47,14 @@ export class Fetcher {
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
 	readonly rounds = new Throttle(ROUND_TIMING);
-	/** While the database fails, no batches are requested. */
+	/** While the database fails, the fetcher requests nothing. */
 	isStorageWorking = true;
 
 	constructor(journals: Journals) {
 		this.#journals = journals;
 	}
 
-	/** Whether a partner has batches that this node still has to fetch. */
+	/** Whether a partner has further batches of a queued or requested journal. */
 	get isBehind(): boolean {
 		const { partners, table } = this.#journals;
 		return [...this.#queue, ...this.#requests.keys()].some((key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0);
@@ -142,7 +142,6 @@ export class Fetcher {
 		for (const [to, data] of wants) dependencies.emit({ type: "send", to: [to], payload: { msg_type: "WANT", data } });
 	}
 
-	/** Chooses at random, among the responsive partners if there are any. */
 	#chooseSource(sources: readonly PartnerState[]): PartnerState | undefined {
 		const responsive = sources.filter(({ link }) => !this.#unresponsive.has(link));
 		const candidates = responsive.length > 0 ? responsive : sources;
@@ -162,7 +161,7 @@ export class Fetcher {
 
 	// Receiving batches
 
-	/** Verifies and appends the batches that were requested on this link. Ignores all others. */
+	/** Verifies and appends the batches that were requested on this link. Those that the fork detector requested go there; the rest are ignored. */
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
 		for (const batch of this.#journals.forkDetector.onResult(from, batches)) {
@@ -201,9 +200,9 @@ export class Fetcher {
 		for (; checked.has(seq); seq++) {
 			const { batch, verified } = checked.get(seq)!;
 			checked.delete(seq);
-			if (verified === null) return this.#reject(request, seq, false);
+			if (verified === null) return this.#reject(request, seq, { isSignatureValid: false });
 			const journal = table.admit(now, key);
-			if (journal === undefined || batch.prev !== journal.hash) return this.#reject(request, seq, true);
+			if (journal === undefined || batch.prev !== journal.hash) return this.#reject(request, seq, { isSignatureValid: true });
 			if (!table.hasRoom(now, key)) return this.forget(key);
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };
@@ -213,7 +212,7 @@ export class Fetcher {
 		if (request.isMoreAnnounced || (partners.get(link)?.heads.get(key) ?? 0) > lastSeq) this.enqueue(key);
 	}
 
-	#reject(request: Request, seq: number, isSignatureValid: boolean): void {
+	#reject(request: Request, seq: number, { isSignatureValid }: { readonly isSignatureValid: boolean }): void {
 		const { partners, forkDetector, dependencies } = this.#journals;
 		const { key, link } = request;
 		const partner = partners.get(link);

@@ -6,7 +6,7 @@ import type { Fork, Partner } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
 import type { PartnerState } from "./partners.ts";
 
-/** Without a limit, false reports could make a node read its whole database. */
+/** Without a limit, false reports of forks could make a node read its whole database. */
 const MAX_REQUESTS_PER_LINK = 64;
 
 export class ForkDetector {
@@ -16,7 +16,7 @@ export class ForkDetector {
 		this.#journals = journals;
 	}
 
-	/** Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. Each request is sent only once on a link. */
+	/** Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A link carries each request at most once. */
 	investigate(partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;
 		const { forkRequests } = partner;
@@ -29,6 +29,7 @@ export class ForkDetector {
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		if (first !== undefined && first.key === second?.key && first.seq === second.seq) {
+			// Two batches with the same key and number can only answer the request for a proof, which has the number 0.
 			if (this.#markAnswered(from, first.key, 0)) this.#verifyFork(first, second);
 			return [];
 		}

@@ -1,5 +1,5 @@
 // The index of all journals. A journal is the signed append-only log of one key's results, and consists of numbered batches, which are in the database.
-// For each journal the table holds its last batch, its size and the trust in its key. It gives each key a small number (this node's is 0), and enforces quotas.
+// The table holds each journal's last batch number and hash, size, and trust level. It gives each key a small number (this node's is 0), and tracks quotas.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
@@ -107,7 +107,7 @@ export class JournalTable {
 		this.#deleted.delete(entry.key);
 	}
 
-	/** Whether the key's quota allows another batch now. A new key is always accepted, because other journals are evicted for it. */
+	/** Whether the key's quota allows another batch now. True for a key without a journal, because others can be evicted for it. */
 	hasRoom(now: number, key: string): boolean {
 		const journal = this.#byKey.get(key);
 		if (journal === undefined) return true;
@@ -123,7 +123,7 @@ export class JournalTable {
 		return this.#deleted.get(key) !== Number.POSITIVE_INFINITY;
 	}
 
-	/** Chooses journals to delete so that the new keys and bytes fit: rejected, then unconfirmed, then confirmed ones, each least recently seen first. */
+	/** Chooses journals to delete to make room: rejected ones, then untrusted ones without and with a confirmed result, each least recently seen first. */
 	chooseEvictions(newKeys: number, newBytes: number, isConfirmed: (journal: Journal) => boolean): readonly Journal[] {
 		const toFree = (needed: number, max: number): number => (needed <= max ? 0 : needed - max + max * EVICTION_FRACTION);
 		let keysToFree = toFree(this.size + newKeys, MAX_JOURNALS);

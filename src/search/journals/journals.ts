@@ -53,13 +53,13 @@ export class Journals {
 		return this.recovery.isGivenUp || this.forks.has(this.table.own.key);
 	}
 
-	/** Whether every partner has all batches of this node's journal. An equal checksum implies that. */
+	/** Whether every partner is known to have all batches of this node's journal. An equal checksum of all trusted journals implies that. */
 	get isReplicated(): boolean {
 		const { own, checksum } = this.table;
 		return this.partners.active().every((partner) => partner.checksum === checksum || partner.heads.get(own.key) >= own.seq);
 	}
 
-	/** Loads what the database holds. Called once, before start(). */
+	/** Loads what the database holds. Call this before start(). */
 	restore(now: number, stored: Pick<RestoredSearch, "journals" | "forks" | "needsRecovery" | "unwritten">): void {
 		// What was stored in earlier runs does not count towards the limit on how fast a journal may grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
@@ -82,7 +82,6 @@ export class Journals {
 		this.announcer.start(now);
 	}
 
-	/** When onTimer() must be called next. */
 	get timerAt(): number {
 		return Math.min(this.announcer.timerAt, this.fetcher.timerAt, this.server.timerAt, this.recovery.timerAt, this.writer.timerAt);
 	}
@@ -133,7 +132,7 @@ export class Journals {
 		if (have.sum === table.checksum) {
 			// The partner has the same batches of all trusted keys, which include this node's key.
 			partner.heads.raise(table.own.key, table.own.seq);
-			announcer.updateChecksum([partner]);
+			announcer.sendChecksumIfNew([partner]);
 			if (isFirstHave) announcer.announceUntrusted(partner);
 		} else if (have.sum !== undefined) announcer.onChecksumMismatch(partner, have.heads);
 		fetcher.rounds.request(now);

@@ -79,7 +79,7 @@ export class Partners {
 /** Maps each key to the number of the last batch of its journal, 0 by default. */
 class Heads {
 	readonly #table: Pick<JournalTable, "find">;
-	/** There may be thousands of journals for each of dozens of partners. To save memory, the text of a key is stored only if this node lacks its journal. */
+	/** There may be thousands of journals for each of dozens of partners. To save memory, set() stores the text of a key only if this node lacks its journal. */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
 
@@ -100,7 +100,6 @@ class Heads {
 		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS) this.#byUnknownKey.set(key, seq);
 	}
 
-	/** Like set(), but never lowers the number. */
 	raise(key: string, seq: number): void {
 		this.set(key, Math.max(seq, this.get(key)));
 	}

@@ -1,15 +1,15 @@
 // Recovers this node's journal (the signed log of its results) after its database was lost or damaged. Peers may hold batches of the journal that the node
 // no longer has. If it signed another batch with one of their numbers, that would count as a fork, and nobody would trust its key again. So the node
-// writes nothing until it has fetched its journal back and no peer has offered more of it for a while. If it finds no peer, it gives up its key.
+// signs no batch until it has fetched its journal back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
 
-/** The journal counts as complete once it has not grown, and no partner has had more of it, for this long. */
+/** The journal counts as complete once it has not grown, and no batch of it has been awaited from a partner, for this long. */
 const QUIET_PERIOD_MS = 15_000;
 /** How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time for a batch. */
 const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
-/** How long to wait for the first peer. Any peer that knows this node dials it at least every 30 s. */
+/** How long to wait for the first peer. A peer that has lost its TCP link to this node waits up to about 30 s before it dials again. */
 const FIRST_PEER_TIMEOUT_MS = 40_000;
 
 export class Recovery {

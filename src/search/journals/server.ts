@@ -85,7 +85,7 @@ export class Server {
 		if (requests.wants.length + requests.pieces.length > 0) this.#queue.set(requests.to.link, requests);
 	}
 
-	/** Answers with one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. Queues the rest again. */
+	/** Answers with at most one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. Queues the rest again. */
 	#answer(now: number, { to, wants, pieces }: Requests): void {
 		const { dependencies, forks } = this.#journals;
 		const forkWant = wants.find(([, seq]) => seq === 0);

@@ -1,4 +1,4 @@
-// Writes this node's journal, the signed append-only log of its results. Records are collected for a few seconds and then signed together as one batch,
+// Writes this node's journal, the signed append-only log of its results. Records are collected for up to a few seconds and then signed as one batch,
 // which contains the hash of the previous batch. A batch is stored durably before it is announced, so that a crash cannot make the node sign two different
 // batches with the same number. Other nodes would take that for a fork and reject the key.
 import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from "../batch.ts";
@@ -16,7 +16,7 @@ export class Writer {
 	readonly #journals: Journals;
 	/** The records that are not in a batch yet. */
 	readonly #pending: WireRecord[] = [];
-	/** How many pending records the database holds in its list of unwritten records. */
+	/** At least this many of the pending records are in the database's list of unwritten records. */
 	#savedCount = 0;
 	/** When the next batch is due. */
 	timerAt = Number.POSITIVE_INFINITY;
@@ -44,13 +44,13 @@ export class Writer {
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
 
-	/** Nothing may be written while the journal is being recovered from peers, or after it has forked. */
+	/** No batch may be signed while the journal is being recovered from peers, or after it has forked. */
 	get #isBlocked(): boolean {
 		const { recovery, forks, table } = this.#journals;
 		return recovery.isNeeded || forks.has(table.own.key);
 	}
 
-	/** Writes one batch, if any records are pending. */
+	/** Writes one batch of the pending records, if there are any. While that is blocked, saves them instead. */
 	write(now: number): void {
 		if (this.#pending.length === 0) return;
 		if (this.#isBlocked) return this.#savePending();

@@ -1,8 +1,8 @@
 // Decides the state of one exponent from the results that nodes have published for it. A result is a factor or the residue (final value) of a Lucas-Lehmer
 // or PRP test, and is signed with the key of its node. All correct tests of one kind give the same residue. The first rule that applies decides:
 // 1. A factor, or a proof of a PRP test that this node has checked, is certain. Every key that contradicts it is wrong.
-// 2. If a majority of trusted keys has the same residue, it counts. But anybody can create keys, so a majority never overrules this node's own test, and
-//    shows the minority to be wrong only if this node's own test agrees with it.
+// 2. The residue with the most trusted keys, if these are at least two, is the "majority" and counts. But anybody can create keys, so a majority never
+//    overrules this node's own test, and shows the minority to be wrong only if this node's own test agrees with it.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
 // knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares with the earlier ones.
 import { FACTOR, LL, PRP } from "../record.ts";
@@ -25,7 +25,7 @@ interface Evaluation {
 	readonly wrongKeys: readonly number[];
 }
 
-/** Whether the residue is that of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test. */
+/** Whether the residue, whose two halves are `high` and `low`, is that of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test. */
 function isPrimeEntry({ kind, high, low }: Entry): boolean {
 	return kind !== FACTOR && high === 0 && low === (kind === LL ? 0 : 1);
 }
@@ -82,7 +82,7 @@ function evaluateMajorities(exponent: number, majorities: readonly Entry[], entr
 	if (ownTests.some(isInMajority)) return { state: confirmedStateOf(winner), wrongKeys: contradicting(majorities, entries) };
 	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };
 
-	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if one of them has checked a proof.
+	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if a trusted key has checked a proof.
 	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
 	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
 	return { state: isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner), wrongKeys: [] };
@@ -106,8 +106,8 @@ export interface Effect {
 	/**
 	 * first: there is no other result to compare it with.
 	 * compared: it agrees with or contradicts the result of another key.
-	 * duplicate: it was not stored, because the key has published the same result, or two others, before.
-	 * irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is so small that every node tests it itself.
+	 * duplicate: it was not stored, because the key has published the same result, or two smaller residues, before.
+	 * irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is too small to share and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
 	/** The other keys with the same residue. */

@@ -1,5 +1,5 @@
-// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for each odd number, in chunks of 8,192 exponents. Everything is
-// lazy. A chunk is created, and sieved for prime exponents, when a result or the search first reaches it. The slower search for small factors waits until
+// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for each odd number, in chunks of 8,192 exponents.
+// A chunk is created, and sieved for prime exponents, when a result or the search first reaches it. The slower search for small factors mostly waits until
 // the search is about to test the chunk. Each chunk counts its states, so that finished chunks can be skipped and summaries are fast.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
@@ -8,22 +8,25 @@ import { type Block, blockOf } from "../blocks.ts";
 
 /** Not an odd prime, so that no test is needed. */
 const NOT_PRIME = 0;
-/** hasSmallFactor() has found a factor of 2^p - 1. */
-const REFUTED = 1;
+/** 2^p - 1 has a factor so small that every node finds it itself, with hasSmallFactor(). */
+const SMALL_FACTOR = 1;
+/** A node has published a factor. */
 export const FACTORED = 2;
 export const TESTED = 3;
 export const DOUBLE_CHECKED = 4;
 export const PRIME = 5;
 /** A prime exponent without a trusted result, not yet tried for small factors. */
 export const UNCHECKED = 6;
+/** Like UNCHECKED, but known to have no small factor. */
 export const OPEN = 7;
+/** Trusted results contradict each other. */
 export const DISPUTED = 8;
 
 /** Indexed by state. UNCHECKED is reported as "open" if the exponent has no small factor. */
 const STATE_NAMES = ["none", "refuted", "factored", "tested", "double-checked", "prime", "open", "open", "disputed"] as const;
 export type State = (typeof STATE_NAMES)[number];
 
-/** A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take 10 MB. */
+/** A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take about 10 MB. */
 export const CHUNK_WIDTH = 8_192;
 
 function chunkStart(exponent: number): number {
@@ -63,7 +66,7 @@ export class Chunk {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0) return 0;
 		for (let index = this.states.indexOf(UNCHECKED); index >= 0; index = this.states.indexOf(UNCHECKED, index + 1))
-			this.set(index, hasSmallFactor(this.exponent(index)) ? REFUTED : OPEN);
+			this.set(index, hasSmallFactor(this.exponent(index)) ? SMALL_FACTOR : OPEN);
 		return count;
 	}
 
@@ -72,13 +75,12 @@ export class Chunk {
 		return this.counts[UNCHECKED]! + this.counts[OPEN]! + this.counts[DISPUTED]!;
 	}
 
-	/** How many exponents need no test because they have a result. */
 	get resolvedCount(): number {
 		return this.counts[FACTORED]! + this.counts[TESTED]! + this.counts[DOUBLE_CHECKED]! + this.counts[PRIME]!;
 	}
 }
 
-/** One column of the progress bar: how many exponents of an interval are in each state, without those that have a small factor. */
+/** One column of the progress bar: how many exponents of an interval are in each state. NOT_PRIME and SMALL_FACTOR are left out. */
 export interface Column {
 	/** An estimate where the exponents have not been tried for small factors yet. */
 	readonly open: number;
@@ -115,19 +117,19 @@ export class ExponentStates {
 		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
 	}
 
-	/** Sets the state that follows from the exponent's results. Returns the state that was stored, which differs if the exponent needs no test anyway. */
-	set(exponent: number, byResults: number): number {
+	/** Sets the state that follows from the exponent's results. Returns the state that is stored, which may be NOT_PRIME, SMALL_FACTOR or UNCHECKED instead. */
+	set(exponent: number, evaluated: number): number {
 		if (exponent % 2 === 0) return NOT_PRIME;
 		const chunk = this.chunkOf(exponent);
 		const index = chunk.index(exponent);
 		const before = chunk.states[index]!;
-		if (before === NOT_PRIME || before === byResults) return before;
-		const after = byResults === OPEN || byResults === DISPUTED ? unresolvedState(exponent, before, byResults) : byResults;
+		if (before === NOT_PRIME || before === evaluated) return before;
+		const after = evaluated === OPEN || evaluated === DISPUTED ? unresolvedState(exponent, before, evaluated) : evaluated;
 		chunk.set(index, after);
 		return after;
 	}
 
-	/** Creates the chunk if necessary. */
+	/** Returns the exponent's chunk, which is created if necessary. */
 	chunkOf(exponent: number): Chunk {
 		const start = chunkStart(exponent);
 		return this.#chunks.get(start) ?? this.#chunks.set(start, new Chunk(start)).get(start)!;
@@ -135,7 +137,7 @@ export class ExponentStates {
 
 	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take little time.
 
-	/** The columns of the progress bar, one for each interval between neighbouring, ascending bounds. An interval excludes its upper bound. */
+	/** Returns the "strip", the progress bar of the live view: one column for each interval between ascending bounds. An interval excludes its upper bound. */
 	strip(bounds: readonly number[]): Column[] {
 		return bounds.slice(1).map((to, index) => this.#column(Math.max(0, Math.ceil(bounds[index]!)), Math.ceil(to)));
 	}
@@ -161,7 +163,7 @@ export class ExponentStates {
 		};
 	}
 
-	/** The lowest gaps: runs of blocks that may need tests, from the lowest open exponent (`frontier`) up to the highest result. */
+	/** The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open exponent (`frontier`) up to the highest result. */
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
 		if (highest === null) return [];
@@ -198,12 +200,12 @@ function isResolvedByResult(state: number): boolean {
 }
 
 /** The new state of an exponent whose results leave it OPEN or DISPUTED. Neither applies if it has a small factor. */
-function unresolvedState(exponent: number, before: number, byResults: number): number {
-	if (before === REFUTED) return REFUTED;
-	if (before === OPEN || before === DISPUTED) return byResults;
+function unresolvedState(exponent: number, before: number, evaluated: number): number {
+	if (before === SMALL_FACTOR) return SMALL_FACTOR;
+	if (before === OPEN || before === DISPUTED) return evaluated;
 	// It is not known whether there is a small factor. Finding out is put off for open exponents, because very many may be reopened at once.
-	if (byResults === OPEN) return UNCHECKED;
-	return hasSmallFactor(exponent) ? REFUTED : DISPUTED;
+	if (evaluated === OPEN) return UNCHECKED;
+	return hasSmallFactor(exponent) ? SMALL_FACTOR : DISPUTED;
 }
 
 /** Estimates the number of prime exponents without a small factor, by the prime number theorem. */

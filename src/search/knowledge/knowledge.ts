@@ -1,6 +1,6 @@
 // Everything that this node knows about the exponents: the results that all keys have published (table.ts), and the state of each exponent
-// (exponent-states.ts), which evaluation.ts derives from them. The state depends only on the results and on which keys are trusted, not on the order in
-// which the results arrived. A key signs the results of one node, and is identified by a small number. The caller must verify factors before it adds them.
+// (exponent-states.ts), which evaluation.ts derives from them. A state is derived again when a result arrives or the trust in a key changes.
+// A key signs the results of one node, and is identified by a small number. The caller must verify factors before it adds them.
 import { LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packRecord, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
@@ -14,10 +14,10 @@ export interface OpenBlock extends Block {
 	readonly open: readonly number[];
 }
 
-/** openBlocks() stops after trying this many exponents for small factors, about 2 us each, so that it does not delay messages. Ordinary calls need fewer. */
+/** Once openBlocks() has tried this many exponents for small factors, about 2 us each, it starts no further chunk, so that it does not delay messages. */
 const MAX_QUICK_CHECKS_PER_CALL = 2_000;
 
-/** Receives an exponent, or the first exponent of a block. */
+/** Says whether to skip an exponent, or a block, which is given by its first exponent. */
 type Filter = (exponent: number) => boolean;
 
 interface KnowledgeOptions {
@@ -124,7 +124,7 @@ export class Knowledge {
 		return unpacked(this.table.of(exponent));
 	}
 
-	/** The lowest runs of blocks that may need tests although a higher exponent has a result. */
+	/** The lowest sequences of blocks that may need tests although a higher exponent has a result. */
 	gaps(limit: number): Block[] {
 		const frontier = this.frontier;
 		return frontier === null ? [] : this.states.gaps(frontier, this.#to, limit);
@@ -148,8 +148,8 @@ export class Knowledge {
 		return wrongKeys;
 	}
 
-	#setState(exponent: number, byResults: number): void {
-		const state = this.states.set(exponent, this.#smallResults.get(exponent) ?? byResults);
+	#setState(exponent: number, evaluated: number): void {
+		const state = this.states.set(exponent, this.#smallResults.get(exponent) ?? evaluated);
 		// The states from UNCHECKED up may need a test.
 		if (state >= UNCHECKED && exponent >= this.#from) this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
 	}

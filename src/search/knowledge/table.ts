@@ -8,7 +8,7 @@ export interface Entry extends PackedRecord {
 	readonly key: number;
 }
 
-/** Small, because a simulated network has a thousand tables. */
+/** Small, because a simulated network may have a thousand tables. */
 const INITIAL_ROWS = 64;
 /** A key number that stands for no key. */
 export const NOBODY = 0xffff_ffff;
@@ -43,7 +43,7 @@ export class RecordTable {
 		return this.#rows.byteLength;
 	}
 
-	/** Adds a record. Returns how many records the exponent has now, or 0 if this one changes nothing. */
+	/** Adds a record. Returns how many records the exponent has now, or 0 if the key already has this residue or two smaller ones. */
 	insert(exponent: number, { key, kind, high, low, shift }: Entry): number {
 		const rows = this.#rowsOf(exponent);
 		const ofKey = rows.filter((row) => this.#rows[row + KEY] === key && this.#rows[row + KIND] === kind);
@@ -58,8 +58,8 @@ export class RecordTable {
 			this.#rows.set([kind, high, low, shift], row + KIND);
 			return rows.length + 1;
 		}
-		const larger = ofKey.reduce((a, b) => (this.#isAbove(a, this.#rows[b + HIGH]!, this.#rows[b + LOW]!) ? a : b));
-		if (!this.#isAbove(larger, high, low)) return 0;
+		const larger = ofKey.reduce((a, b) => (this.#isResidueAbove(a, this.#rows[b + HIGH]!, this.#rows[b + LOW]!) ? a : b));
+		if (!this.#isResidueAbove(larger, high, low)) return 0;
 		this.#rows.set([kind, high, low, shift], larger + KIND);
 		return rows.length;
 	}
@@ -111,8 +111,7 @@ export class RecordTable {
 		return rows;
 	}
 
-	/** Whether the residue in this row is greater than the given one. */
-	#isAbove(row: number, high: number, low: number): boolean {
+	#isResidueAbove(row: number, high: number, low: number): boolean {
 		const rowHigh = this.#rows[row + HIGH]!;
 		return rowHigh > high || (rowHigh === high && this.#rows[row + LOW]! > low);
 	}

@@ -1,5 +1,5 @@
 // Decides which results of other nodes this node tests again. Such a repeated test is called a check. There are four reasons for one, most urgent first:
-// - prime: a key (a node's signing key, identified here by a small number) claims that the exponent gives a prime.
+// - prime: a key (a node's signing key, identified here by a small number) claims that the exponent gives a prime, and the test is short.
 // - dispute: keys have published different results for the exponent (disputes.ts).
 // - untrusted: a new key becomes trusted once a few of its results are confirmed.
 // - double-check: a small share of the results of trusted keys is repeated.
@@ -47,12 +47,12 @@ export class Checks {
 	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
 	/** For each untrusted key, a uniform random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
-	/** When the next round of checks of an untrusted key is due; null until such a key has published a result. */
+	/** When the next round of checks of an untrusted key is due; null until the first result is sampled. */
 	#nextRoundAt: number | null = null;
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
 	#keyUnderCheck: number | null = null;
-	/** Each check of an untrusted key replaces a later double check, so that both kinds together stay within the share of repeated tests. */
+	/** Each check of an untrusted key replaces a later double check, so that it counts towards the share of repeated tests. */
 	#doubleChecksToSkip = 0;
 
 	constructor(dependencies: Dependencies) {

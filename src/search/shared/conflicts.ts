@@ -1,7 +1,7 @@
 // Resolves conflicts between leases. A node reserves blocks of exponents by announcing a lease that is signed with its key. Announcements take time to
 // spread, so two nodes may lease the same block. Then both compute a pseudo-random weight from each key and the block (rendezvous hashing), and the node
-// with the lower weight yields the block, unless it has already done much work there. A block is identified by its first exponent. Used by scheduler.ts.
-// A key is represented by its Journal, the entry for its log of results.
+// with the lower weight normally yields the block; tryToYield() has the exceptions. A block is identified by its first exponent. Used by scheduler.ts.
+// A key is represented by its Journal, the entry for its log of results, whose `number` stands for the key in memory.
 import { weight } from "../blocks.ts";
 import type { Journal, PartDependencies } from "./events.ts";
 import type { FreeBlocks } from "./free-blocks.ts";
@@ -14,18 +14,18 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
 	readonly own: OwnBlocks;
 }
 
-/** A test with this much work done is never yielded. Nodes that start together do about as much before they receive each other's leases. */
+/** A test with this much work done is not yielded. Nodes that start together do about as much before they receive each other's leases. */
 const MAX_YIELDED_WORK_SECONDS = 10;
 
-/** Yields the blocks to which the other key has the better claim. Returns true if this node keeps any block that the other key has reserved too. */
-export function resolveConflicts(now: number, other: Journal, previouslyLeased: readonly number[], parts: ConflictDependencies): boolean {
+/** Of the blocks that both have reserved, yields those that the other key wins. Returns true if any is kept. `oldBlocks`: the other's previous lease. */
+export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies, oldBlocks: readonly number[] = []): boolean {
 	const { journals, leases, own } = parts;
 	let keepsAny = false;
 	for (const block of leases.blocksOf(other.number)) {
 		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
 		// A key that leases a contested block a second time has refused to yield, presumably because it has done much work there.
-		const hasBetterClaim = outranks(other, journals.table.own, block) || previouslyLeased.includes(block);
-		if (!hasBetterClaim || !tryToYield(now, block, parts)) keepsAny = true;
+		const otherWins = outranks(other, journals.table.own, block) || oldBlocks.includes(block);
+		if (!otherWins || !tryToYield(now, block, parts)) keepsAny = true;
 	}
 	return keepsAny;
 }
@@ -34,7 +34,7 @@ export function resolveConflicts(now: number, other: Journal, previouslyLeased: 
 function tryToYield(now: number, block: number, { free, own, secondsPerTest, shareDone }: ConflictDependencies): boolean {
 	const running = own.runningIn(block);
 	const hasDoneMuchWork = running.some((exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS);
-	if (hasDoneMuchWork || free.hasTimedOut(now, block, "normal")) return false;
+	if (hasDoneMuchWork || free.hasTimedOut(now, block)) return false;
 	if (running.length > 0) {
 		// Running tests are yielded only once between two results. Otherwise an attacker with a better key for every block could stop all tests.
 		if (own.yieldedBlock !== undefined) return false;
@@ -44,7 +44,6 @@ function tryToYield(now: number, block: number, { free, own, secondsPerTest, sha
 	return true;
 }
 
-/** Whether a's key has a higher weight for the block than b's. The smaller key wins a tie. */
 function outranks(a: Journal, b: Journal, block: number): boolean {
 	const difference = weight(a.keyHash, block) - weight(b.keyHash, block);
 	return difference === 0 ? a.key < b.key : difference > 0;

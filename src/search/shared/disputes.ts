@@ -16,7 +16,7 @@ interface Dependencies {
 	readonly keyHashOf: (key: number) => number;
 }
 
-/** untrusted: one side has no trusted key. Otherwise the kind says whether exactly two trusted keys are involved, or more. */
+/** untrusted: the key of the new result is not trusted, or none of its opponents is. The other kinds say how many trusted keys are involved. */
 type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
 
 /** If the responsible node has not decided a dispute within this time, every node tries. */
@@ -41,7 +41,7 @@ export class Disputes {
 		return trustedCount > 2 ? "many-trusted" : "two-trusted";
 	}
 
-	/** Returns true if the dispute is new, or now has trusted keys on both sides for the first time. */
+	/** Returns true if the dispute is new or has ceased to be of the kind "untrusted", unless there is no room for it. */
 	add(now: number, exponent: number, kind: DisputeKind): boolean {
 		const previousKind = this.#byExponent.get(exponent)?.kind;
 		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
@@ -55,7 +55,7 @@ export class Disputes {
 		this.#dependencies.checks.cancel(exponent, "dispute");
 	}
 
-	/** Ends the disputes in which all remaining keys agree, after some keys were rejected or forgotten. */
+	/** After some keys were rejected or forgotten, ends the disputes in which the remaining residues of each kind of test agree. */
 	endObsolete(): void {
 		const { knowledge, trust } = this.#dependencies;
 		for (const exponent of this.#byExponent.keys()) {

@@ -1,6 +1,6 @@
 // The interface of the shared search (shared-search.ts), a state machine without I/O: its options, dependencies, inputs, outputs and events.
 // Terms: every node has a signing key. It reserves blocks of neighbouring exponents by announcing a lease, and publishes its results in its journal, a signed
-// append-only log that consists of numbered batches. Names that are stored or logged use older words: "cell" for block and "page" for batch.
+// append-only log that consists of numbered batches. Some stored or logged names use older words: "cell" for block and "page" for batch.
 import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import type { Journals } from "../journals/journals.ts";
@@ -15,7 +15,7 @@ export interface SharedSearchOptions {
 	readonly to: number | null;
 	/** The number of compute processes; 0 if this node runs no tests. */
 	readonly workers: number;
-	/** How many short tests the engine is given at the same time. */
+	/** The engine is given up to this many short tests at the same time. */
 	readonly testsAtOnce: number;
 	/** The share of the results of trusted keys that all nodes together test again. */
 	readonly doubleCheck: number;
@@ -32,7 +32,7 @@ export interface SharedSearchDependencies {
 	readonly shareDone: (exponent: number) => number;
 	/** Whether the decimal number is a proper divisor of 2^exponent - 1. */
 	readonly isFactor: (exponent: number, factor: string) => boolean;
-	/** Whether an outside source, such as GIMPS, lists the exponent as composite. That does not resolve it, but such exponents are tested last. */
+	/** Whether an outside source, such as GIMPS, lists the exponent as composite. The search then skips it, except at the end of a finite range. */
 	readonly isListedComposite?: (exponent: number) => boolean;
 }
 
@@ -143,20 +143,20 @@ export type SharedInput =
 	| { readonly type: "pause" }
 	/** Cancels all tests. None is started until the next "search". */
 	| { readonly type: "stop-search" }
-	/** The node is shutting down. Results that are not in a batch yet are written. */
+	/** The node is shutting down. Tests are cancelled, and pending results are written in a last batch. */
 	| { readonly type: "stop" }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }
 	/** Answers "await-drain". */
 	| { readonly type: "drained"; readonly link: number }
-	/** The database has failed, or works again. While it fails, no batches are requested. */
+	/** The database has failed, or works again. While it fails, no journals are fetched. */
 	| { readonly type: "storage"; readonly works: boolean }
 	| { readonly type: "tested"; readonly exponent: number; readonly outcome: TestOutcome }
 	| { readonly type: "test-failed"; readonly exponent: number }
-	/** The protocol is testing a prime that a peer claims. The search does not start a test of the same exponent meanwhile, and uses the result. */
+	/** The protocol is testing a prime that a peer claims. The search does not start a test of the same exponent meanwhile. */
 	| { readonly type: "claim-test-started"; readonly exponent: number }
-	/** The outcome is null if the claim was decided without a test. */
+	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }
 	/** Factors from an imported list, already verified by division; one for each exponent, in ascending order. */
@@ -202,7 +202,7 @@ export type SharedOutput =
 	| { readonly type: "send"; readonly to: readonly Partner[]; readonly payload: SharedPayload }
 	/** Answered by "drained" once the link has sent everything that is queued for it, unless it closes first. */
 	| { readonly type: "await-drain"; readonly link: number }
-	/** The peer on this link sent something with an invalid signature. */
+	/** The peer on this link sent something with an invalid signature, or an oversized batch. */
 	| { readonly type: "bad-signature"; readonly link: number }
 	/** The peer on this link delivered a batch of a trusted key, which is a reason to keep the link open. */
 	| { readonly type: "credit"; readonly link: number; readonly credit: { readonly kind: "useful" } }
@@ -236,7 +236,7 @@ export interface SearchChange {
 interface SharedEvents {
 	/** This node took new blocks to work on. */
 	readonly "run-taken": { readonly from: number; readonly to: number; readonly exponents: number };
-	/** A test was cancelled, because another node continues with it or has a result. done: how much of it was complete, from 0 to 1. */
+	/** A test was cancelled, because its block was given up ("leased") or its exponent is resolved ("settled"). done: the completed share, from 0 to 1. */
 	readonly "test-given-up": { readonly exponent: number; readonly done: number; readonly why: "leased" | "settled" };
 	readonly "page-written": { readonly seq: number; readonly records: number };
 	/** A batch was fetched and appended to its journal. */
@@ -249,7 +249,7 @@ interface SharedEvents {
 		/** The approximate number of squarings in its tests. */
 		readonly squarings: number;
 	};
-	/** A batch was rejected: its signature is invalid, or it does not continue the journal. */
+	/** A batch was rejected: for example, its signature is invalid, or it does not continue the journal. */
 	readonly "page-refused": { readonly peer: number; readonly key: string; readonly seq: number };
 	/** This node has fetched its lost journal back from its peers, up to this batch. */
 	readonly "journal-recovered": { readonly seq: number };

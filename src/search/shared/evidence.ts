@@ -1,7 +1,7 @@
 // Draws the conclusions from each new test result: a factor, or the residue (final value) of a primality test. A result comes from this node's own test,
 // or from the journal (signed log) of another node's key. It is added to the Knowledge, which compares it with the other results for its exponent. Then:
-// - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test.
-// - The residue of an untrusted key only postpones this node's test (postponed.ts), and may be tested again (checks.ts).
+// - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test, unless trusted keys disagree.
+// - The residue of an untrusted key resolves nothing. It may postpone this node's test (postponed.ts), and may be tested again (checks.ts).
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
 // - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected, and its results no longer count.
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are identified by small numbers; this node's is OWN.
@@ -68,7 +68,6 @@ export class Evidence {
 		return this.knowledge.records(exponent).some(({ key }) => key === OWN);
 	}
 
-	/** Whether the exponent needs no test. */
 	isResolved(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "open" && state !== "disputed";
@@ -96,7 +95,7 @@ export class Evidence {
 		return this.#takeConsequences();
 	}
 
-	/** Adds and publishes the result of a test of this node. isPrimeCheck: the test was run because somebody had claimed a prime. */
+	/** Adds the result of a test of this node, and publishes it if it is new. isPrimeCheck: the test was run because somebody had claimed a prime. */
 	onTested(now: number, result: ResultRecord & { readonly proof?: Proof }, isPrimeCheck: boolean): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
@@ -124,7 +123,7 @@ export class Evidence {
 		return this.#takeConsequences();
 	}
 
-	/** The key has signed two different batches with the same number. */
+	/** The key has signed two different batches with the same number: a fork, which the log calls "two-histories". */
 	onFork({ key, number, seq }: Journal): Consequences {
 		this.#dependencies.emit(number === OWN ? event("own-journal-forked", { seq }) : event("key-forked", { key }));
 		this.#reject(number, "two-histories", null);
@@ -214,7 +213,7 @@ export class Evidence {
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 	}
 
-	/** Rejects the key for good. Keys that were trusted only because of its confirmations become untrusted again. */
+	/** Rejects the key, unless it is this node's. Keys that were trusted only because of its confirmations become untrusted again. */
 	#reject(key: number, violation: KeyFault, exponent: number | null): void {
 		if (key === OWN || this.trust.isRejected(key)) return;
 		const noLongerTrusted = this.trust.reject(key);

@@ -51,12 +51,12 @@ export class Finders {
 		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
 	}
 
-	/** The evidence that this key found the prime. Each witness gives 12 points to the first key that it names, 11 to the second, and so on. */
+	/** The evidence that this key found the prime. A witness gives a trusted key 12 points for first place in its statement, 11 for second, and so on. */
 	scoreOf(exponent: number, key: string): number {
 		const { journals, trust } = this.#dependencies;
 		const number = journals.table.find(key)?.number;
 		const isTrusted = number !== undefined && trust.isTrusted(number);
-		// Anybody can lease exponents without testing them. So an untrusted key gets 6 points less, which ranks it below every trusted one.
+		// Anybody can lease exponents without testing them. So a witness gives an untrusted key 6 points less, and thus fewer than any trusted one.
 		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
 		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
 		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;
@@ -88,7 +88,7 @@ export class Finders {
 		this.#statements.set(number, highestFirst.slice(0, MAX_STATEMENTS_PER_KEY));
 	}
 
-	/** This node has verified a prime, or found it itself. Returns the statement to write to its journal; null if it is not a reliable witness. */
+	/** This node has verified a prime, or found it itself. Returns the statement to write to its journal; null if it saw no finder, or not reliably. */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
 		const ownKey = this.#dependencies.journals.table.own.key;
 		if (isFoundHere && !this.#observations.has(exponent)) this.#addObservation(exponent, { keys: [ownKey], isReliable: true });

@@ -17,7 +17,7 @@ interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "opt
 	readonly own: OwnBlocks;
 }
 
-/** A window of n blocks skips at most this fraction of n for leases of untrusted keys. The other blocks that they lease are "contested", and may be taken. */
+/** A window of n blocks skips up to this fraction of n, rounded up, for leases of untrusted keys. Their other blocks are "contested", and may be taken. */
 const MAX_UNTRUSTED_FRACTION = 1 / 2;
 
 /** How long other keys can reserve a block without finishing it: a fixed time plus the time of a number of tests on this node. */
@@ -94,7 +94,7 @@ export class FreeBlocks {
 		return this.#holders(now, block, "endgame").some((key) => block === own.yieldedBlock || evidence.trust.isTrusted(key));
 	}
 
-	hasTimedOut(now: number, block: number, timeout: Timeout): boolean {
+	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {
 		const { ms, tests } = TIMEOUTS[timeout];
 		return now - (this.#reservedSince.get(block) ?? now) > ms + tests * this.#dependencies.secondsPerTest(block) * 1_000;
 	}
@@ -113,7 +113,7 @@ interface Choice {
 
 /** For the lowest block; it falls to 0 across the window. If it were as large as the weight, all nodes would choose the same few blocks. */
 const POSITION_BONUS = 1 / 4;
-/** Per unit of age. At an age of 1/3 it outweighs everything else, so no block is left behind. */
+/** Per unit of age. A lead of 1/3 in age outweighs everything else, so no block is left behind. */
 const AGE_BONUS = 4;
 /** Replaces the age bonus of a contested block, which then ranks below all free ones. */
 const CONTESTED_BONUS = -2;

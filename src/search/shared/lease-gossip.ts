@@ -1,6 +1,6 @@
 // Spreads leases, the signed announcements of which exponents a node is working on, by gossip among partners (peers in the shared search). This node sends
-// its own lease to a few random partners at once. It verifies the signature of each new lease of another key, and forwards the lease once, in a message
-// with others. A new partner that knows few leases is sent all current ones.
+// its own lease to a few random partners at once. Within rate limits, it verifies the signature of each new lease of another key, and forwards the lease
+// once, in a message with others. A new partner that knows few leases is sent all current ones.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
@@ -17,7 +17,7 @@ interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasBeenO
 	readonly own: Pick<OwnBlocks, "lease">;
 }
 
-/** Each node forwards a lease to this many random partners. About 2 of 1,000 nodes miss it, and wait for its renewal. */
+/** Each node forwards a lease to up to this many random partners. About 2 of 1,000 nodes miss it, and wait for its renewal. */
 export const LEASE_FANOUT = 6;
 /** Waiting lets one message carry many leases in a large network. */
 export const FORWARD_TIMING = { delayMs: 400, minIntervalMs: 1_000 };
@@ -26,7 +26,7 @@ const VERIFY_RATE_PER_LINK: Rate = { burst: 1_024, perSecond: 30 };
 /** The rate limit for all untrusted keys together. A check takes a third of a millisecond, so this is a twentieth of a processor core. */
 const VERIFY_RATE_UNTRUSTED: Rate = { burst: 2_048, perSecond: 150 };
 const MAX_PENDING_VERIFICATIONS = 1_000;
-/** A new partner that knows this fraction of the leases is not sent the others. It will receive them when they are renewed. */
+/** A new partner that knows this fraction of the leases is not sent them, unless they fit into one message. It receives them when they are renewed. */
 const ENOUGH_KNOWN_FRACTION = 3 / 4;
 /** Until a node has been online this long, it reports that it knows no leases, so that each new partner sends it all of them. */
 const WARM_UP_MS = 10_000;
@@ -123,7 +123,6 @@ export class LeaseGossip {
 		return this.#linkBuckets.get(link)!;
 	}
 
-	/** The number of current leases, including this node's own. */
 	get #leaseCount(): number {
 		const { leases, own } = this.#dependencies;
 		return leases.active.size + (own.lease === null ? 0 : 1);

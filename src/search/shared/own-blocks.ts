@@ -1,5 +1,5 @@
 // The blocks of neighbouring exponents that this node is working on, and its lease: the signed announcement that reserves them for a limited time. A finished
-// block stays in the lease until other nodes have had time to receive its results. A block is identified by its first exponent.
+// block stays in the lease, if there is room, until other nodes have had time to receive its results. A block is identified by its first exponent.
 import { blockOf } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
@@ -13,9 +13,9 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "seco
 	readonly announce: (lease: SignedLease) => void;
 }
 
-/** If tests are long, a lease lasts for this fraction of the longest one, so that a node with tests of many hours need not renew it every minute. */
+/** If tests are long, a lease lasts for this fraction of the longest one, up to MAX_LEASE_SECONDS, so that it need not be renewed every minute. */
 const LEASE_FRACTION_OF_TEST = 1 / 3;
-/** Other nodes receive the results of a finished block within this time. */
+/** Other nodes normally receive the results of a finished block within this time. */
 const RESULT_PROPAGATION_MS = BATCH_INTERVAL_MS + 10_000;
 
 export class OwnBlocks {
@@ -63,13 +63,12 @@ export class OwnBlocks {
 		this.#open.set(start, new Set(open));
 	}
 
-	/** Removes the block, and cancels its tests. */
+	/** Removes the block, and cancels its tests. "leased" is the reason that the log gives. */
 	drop(block: number): void {
 		for (const exponent of this.runningIn(block)) this.#dependencies.tests.cancel(exponent, "leased");
 		this.#open.delete(block);
 	}
 
-	/** Drops the blocks, and announces a lease without them. */
 	giveUp(now: number, blocks: readonly number[]): void {
 		for (const block of blocks) this.drop(block);
 		this.renew(now);
@@ -80,7 +79,7 @@ export class OwnBlocks {
 		if (this.removeExponent(exponent)) this.#finishedAt.set(blockOf(exponent).start, now);
 	}
 
-	/** Also removes the exponent's block if nothing is left in it. Returns true in that case. */
+	/** Removes the exponent, and its block if nothing else is left in it. Returns true if it removed the block. */
 	removeExponent(exponent: number): boolean {
 		const { start } = blockOf(exponent);
 		const open = this.#open.get(start);

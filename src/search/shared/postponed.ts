@@ -1,7 +1,7 @@
 // The exponents for which an untrusted key has published a result. This node postpones its own tests of them, because the key may become trusted in the
-// meantime, which would make the tests unnecessary. An exponent is postponed only once, so that a series of new keys cannot delay its test forever.
+// meantime, which would make the tests unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay its test forever.
 
-/** A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is enough to find out whether the key can be trusted. */
+/** A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough to find out whether the key can be trusted. */
 const POSTPONE_MS = 300_000;
 const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */

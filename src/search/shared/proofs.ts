@@ -21,11 +21,11 @@ interface Dependencies extends Pick<PartDependencies, "activeKeys" | "emit" | "j
 const MAX_PROOFS = 1_024;
 /** The time from one node's turn to the next node's. Most proofs are downloaded and checked within it. */
 const TURN_MS = 30_000;
-/** At the end of a search, a node stays this long after making a proof, so that others can download it. */
+/** At the end of a search, a node stays up to this long after making a proof, so that others can download it. */
 const LINGER_MS = 60_000;
 /** If checking a proof takes longer than MAX_TRUST_CHECK_MS, it may take at most this fraction of the time of the test. */
 const MAX_LONG_CHECK_FRACTION = 1 / 32;
-/** A download that fails is repeated, because the node that made the proof may reconnect. */
+/** If the download for this node's turn fails, it is repeated, because the node that made the proof may reconnect. */
 const MAX_DOWNLOAD_ATTEMPTS = 3;
 
 /** An offer is remembered even after somebody has checked it, because it may be needed for a dispute or a double check. */
@@ -52,7 +52,7 @@ export class Proofs {
 	readonly #offers = new Set<Offer>();
 	/** By exponent. */
 	readonly #jobs = new Map<number, Job>();
-	/** This node's own proofs that nobody has checked yet, by exponent. */
+	/** This node's own proofs, by exponent, until the exponent is double-checked or factored. */
 	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
 
 	constructor(dependencies: Dependencies) {
@@ -76,7 +76,7 @@ export class Proofs {
 			const res64 = knowledge.records(exponent).find(({ key, kind }) => key === journal.number && kind === "PRP")?.res64 ?? null;
 			if (res64 === null || !this.#isWorthChecking(proof) || this.#offersOf(exponent).some((offer) => offer.journal === journal)) continue;
 			if (this.#offers.size >= MAX_PROOFS) this.#drop(this.#offerToEvict());
-			// Every node checks the proof of a claimed prime, without waiting for others.
+			// For a claimed prime, no node waits for the turns of others.
 			const turnsBefore = isResidueOfPrime("PRP", res64) ? 0 : this.#countEarlierTurns(journal, exponent);
 			this.#offers.add({ ...proof, journal, res64, turnAt: now + BATCH_INTERVAL_MS + TURN_MS * turnsBefore, failedDownloads: 0 });
 		}
@@ -98,7 +98,7 @@ export class Proofs {
 		return true;
 	}
 
-	/** Called once a second. Creates a job for each offer whose turn has come, and starts the downloads. */
+	/** Called about once a second. Creates a job for each offer whose turn has come, and starts the downloads. */
 	onTick(now: number): void {
 		for (const offer of this.#offers) {
 			if (now < offer.turnAt || this.#jobs.has(offer.exponent)) continue;
@@ -110,7 +110,7 @@ export class Proofs {
 		this.#startDownloads(now);
 	}
 
-	/** The engine has checked a downloaded file. Returns the consequences, unless the file was the wrong one or could not be checked. */
+	/** The engine has checked a downloaded file. Returns the consequences, unless the job has ended, or the file was the wrong one or could not be checked. */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
 		const job = this.#jobs.get(exponent);
 		if (job?.offer === undefined) return;
@@ -203,7 +203,6 @@ export class Proofs {
 		return [...this.#offers].filter((offer) => offer.exponent === exponent);
 	}
 
-	/** Prefers the offer of a trusted key. */
 	#bestOffer(exponent: number): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
 		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));

@@ -1,5 +1,5 @@
-// The tests that the shared search has handed to the engine, and the reason for each. Short tests are requested in advance, so that the engine is never idle.
-// Long tests are limited to one for each worker, because an urgent check of another node's result would have to wait behind any others.
+// The tests that the shared search has handed to the engine, and the reason for each. Short tests are requested in advance, to keep the engine busy.
+// While a long test is among them, a test is added only for an idle worker, because an urgent check of another node's result would wait behind queued ones.
 import type { CheckReason } from "./checks.ts";
 import { event, type PartDependencies, type TestKind } from "./events.ts";
 
@@ -13,7 +13,7 @@ export interface Test {
 	readonly kind?: TestKind | undefined;
 }
 
-/** A test counts as short up to this duration. That includes all tests that the engine runs side by side in the lanes of vector instructions. */
+/** A test counts as short up to this duration. That is meant to include the tests that the engine runs side by side in the lanes of vector instructions. */
 const MAX_SHORT_TEST_SECONDS = 7;
 /** Enough to fill a worker's vector lanes. More are requested only while each worker has less than a second of work. */
 const TESTS_PER_WORKER = 12;
@@ -62,7 +62,7 @@ export class RunningTests {
 	}
 
 	/** Returns the reason for the test; undefined if it had been cancelled. */
-	onEnded(exponent: number, hasResult: boolean): Test["reason"] | undefined {
+	onEnded(exponent: number, { hasResult }: { readonly hasResult: boolean }): Test["reason"] | undefined {
 		const reason = this.reasonOf(exponent);
 		if (hasResult && this.isCheck(exponent)) this.checksDone++;
 		this.#tests.delete(exponent);

@@ -1,8 +1,8 @@
-// Decides which exponents this node tests next, without any coordinator. shared-search.ts calls next() whenever the engine can take another test.
+// Decides which exponents this node tests next, without any coordinator. shared-search.ts calls next() when it needs new work for the engine.
 // Exponents are grouped into fixed blocks, each identified by its first exponent.
 // 1. When little work is left, the node lists the lowest blocks that nobody works on, the "window", and takes about 20 s of work from it (free-blocks.ts).
 // 2. It announces these blocks in a signed lease (own-blocks.ts, lease-gossip.ts), so that other nodes avoid them, as it avoids theirs (leases.ts).
-// 3. If two nodes have leased the same block, one of them yields (conflicts.ts).
+// 3. If two nodes have leased the same block, one of them normally yields (conflicts.ts).
 // Nodes are known by their signing keys. A key is trusted once some of its results have been confirmed.
 import { LEASE_PROPAGATION_MS, MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
@@ -20,15 +20,15 @@ interface Dependencies extends PartDependencies {
 	readonly tests: Pick<RunningTests, "cancel" | "has">;
 }
 
-/** A node takes more blocks as soon as less work than this is waiting, so that its engine is never idle. */
+/** A node takes more blocks as soon as less work than this is waiting, to keep its engine busy. */
 const REFILL_BELOW_MS = 5_000;
 /** The first lease is smaller: the node knows no other leases yet, and nodes that start at the same time may take the same blocks. */
 const FIRST_LEASE_WORK_MS = 7_000;
 /** For the same reason the first window is this many times as large, if the node needs several blocks. */
 const FIRST_WINDOW_FACTOR = 4;
-/** Near the end of a range a node takes only this fraction of its fair share of the remaining work, so that all nodes finish together. */
+/** Near the end of a range a node takes only this fraction of its fair share of the remaining work, so that the nodes finish at about the same time. */
 const ENDGAME_FRACTION = 1 / 4;
-/** How long a node waits after it has found no free block. */
+/** How long a node waits after it has found no free block, or has handed blocks over. */
 const RETRY_DELAY_MS = 500;
 const MIN_WINDOW_BLOCKS = 8;
 /** The leases of others widen the window by at most this many blocks per node (more if this node itself takes more), so huge leases cannot inflate it. */
@@ -73,7 +73,7 @@ export class Scheduler {
 		if (!this.own.isEmpty) this.own.renew(now);
 	}
 
-	/** Called once a second. Counts the working nodes, which are those that hold leases, and renews this node's lease in time. */
+	/** Called about once a second. Counts the working nodes, which are those that hold leases, and renews this node's lease in time. */
 	onTick(now: number): void {
 		const { evidence, hasBeenOnline } = this.#dependencies;
 		this.leases.expire(now);
@@ -125,7 +125,7 @@ export class Scheduler {
 		this.own.renew(now);
 	}
 
-	/** How much work to take. If there were too few free blocks to fill the window, the end of the range is near, and they are all the work that is left. */
+	/** How much work to take. If there were too few free blocks to fill the window, they are assumed to be all the work that is left in the range. */
 	#secondsToTake(freeBlocks: number, windowSize: number): number {
 		const usualSeconds = this.#workSecondsIn(this.#isFirstLease ? FIRST_LEASE_WORK_MS : WORK_PER_LEASE_MS);
 		if (freeBlocks >= windowSize) return usualSeconds;
@@ -157,8 +157,8 @@ export class Scheduler {
 		const key = journal.number;
 		const previousBlocks = this.leases.blocksOf(key);
 		if (!this.leases.add(now, key, lease)) return undefined;
-		const isConflictLeft = resolveConflicts(now, journal, previousBlocks, this.#conflictDependencies);
-		// If this node's lease has had time to spread, the other node must have missed it. So it is announced again.
+		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies, previousBlocks);
+		// If this node's lease has had time to spread, the other node has probably missed it. So it is announced again.
 		if (isConflictLeft && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) this.own.renew(now);
 		// An empty lease means that the other node has run out of work, so this node hands over some of its blocks.
 		if (options.to !== null && lease.cells.length === 0 && evidence.trust.isTrusted(key)) this.#giveUpHalf(now);
@@ -167,7 +167,7 @@ export class Scheduler {
 
 	/** Until now the key's lease was only partly respected, so blocks may overlap. Left alone, that costs four new nodes 4 % of a one-minute search. */
 	onKeyTrusted(now: number, key: number): void {
-		if (resolveConflicts(now, this.#dependencies.journals.table.get(key), [], this.#conflictDependencies)) this.own.renew(now);
+		if (resolveConflicts(now, this.#dependencies.journals.table.get(key), this.#conflictDependencies)) this.own.renew(now);
 	}
 
 	/** Frees half of the blocks that have not been started. With this, four nodes finish a one-minute search three times as fast as one instead of twice. */

@@ -1,5 +1,5 @@
 // The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs and passes on its outputs; events.ts describes both.
-// This class only routes each input to the part concerned, and passes results between the parts:
+// This class mainly routes each input to the part concerned, and passes results between the parts:
 // - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests to the engine.
 // - Journals publishes this node's results in a signed log, and replicates the logs of all other keys.
 // - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
@@ -34,7 +34,7 @@ import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;
-/** If no timer fires for longer than this, the node was suspended or asleep, and its peers have closed their links. */
+/** If no timer fires for longer than this, the node was probably suspended or asleep, and has missed messages. */
 const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
@@ -47,7 +47,7 @@ export class SharedSearch {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
-	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. Every node tests them itself, and does not publish the results. */
+	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers tests them itself, and publishes no results. */
 	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
 	readonly #termination = new Termination(this);
@@ -171,7 +171,7 @@ export class SharedSearch {
 				return this.#onTested(now, input.exponent, input.outcome);
 			case "test-failed":
 				this.#feedSmallSearch(input);
-				if (tests.onEnded(input.exponent, false) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
+				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
@@ -311,7 +311,7 @@ export class SharedSearch {
 	// Results
 
 	#onTested(now: number, exponent: number, outcome: TestOutcome): void {
-		const reason = this.tests.onEnded(exponent, true);
+		const reason = this.tests.onEnded(exponent, { hasResult: true });
 		if (reason === undefined) return;
 		this.scheduler.own.yieldedBlock = undefined;
 		this.scheduler.own.onResolved(now, exponent);
@@ -321,7 +321,7 @@ export class SharedSearch {
 		if (proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, proof);
 	}
 
-	/** The protocol has tested a prime that a peer announced. The search uses that result like one of its own. */
+	/** The protocol has tested a prime that a peer announced. If it can, the search uses that result like one of its own checks of a claimed prime. */
 	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
 		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
 		this.tests.onClaimTestEnded(exponent, isUsed);

@@ -1,5 +1,5 @@
-// Detects the end of a shared search with an upper bound, and decides when this node may exit. If it left too early, its last results could be lost. So it
-// waits until it has nothing left to do, no other node holds a lease (a reservation of exponents), and each peer in the search has confirmed that it has
+// Detects the end of a shared search with an upper bound, and decides when this node may exit. If it left too early, its last results could be lost. So for
+// up to a minute it waits until it is idle, no other node holds a lease (a reservation of exponents), and each peer in the search has confirmed that it has
 // this node's whole journal (the signed log of its results). So that the others can exit too, it gives up its lease and confirms what it has received.
 import { event, type SharedEventOutput } from "./events.ts";
 import type { SharedSearch } from "./shared-search.ts";
@@ -17,7 +17,6 @@ export class Termination {
 		this.#search = search;
 	}
 
-	/** Whether no exponent needs a test, and all results of this node are written to its journal. */
 	get isFinished(): boolean {
 		return this.#isRangeResolved && this.#search.journals.writer.pendingCount === 0;
 	}
@@ -26,7 +25,7 @@ export class Termination {
 		return this.#search.small.isDone && this.#search.evidence.knowledge.frontier === null;
 	}
 
-	/** Called after each input. Returns the event that reports the end of the range, but only once. */
+	/** Called after each input, once the search is loaded. Returns the event that reports the end of the range, but only once. */
 	update(now: number): SharedEventOutput[] {
 		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node here forever, by provoking one check after another.
 		this.#resolvedSince = this.#isRangeResolved ? (this.#resolvedSince ?? now) : null;

@@ -8,7 +8,6 @@ import type { TrustLevel } from "./events.ts";
 export const OWN = 0;
 
 export class Trust {
-	/** Keys that are not listed are untrusted. */
 	readonly #levels = new Map<number, TrustLevel>([[OWN, "trusted"]]);
 	/** The keys that are trusted without confirmations: this node's own, and those passed to trustUnchecked(). */
 	readonly #roots = new Set([OWN]);
@@ -34,7 +33,6 @@ export class Trust {
 		return this.levelOf(key) === "untrusted";
 	}
 
-	/** Without this node's own key. */
 	get trustedKeys(): number[] {
 		return [...this.#levels.keys()].filter((key) => key !== OWN && this.isTrusted(key));
 	}
