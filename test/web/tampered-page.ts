@@ -11,13 +11,15 @@ export async function serveTampered(visitors: number, code: string) {
 		return { port: visitors, host: "127.0.0.1", path: url, method, headers: { ...others, host, origin: `http://${host}` } };
 	};
 	const server = createServer((request, response) => {
-		ask(passOn(request), (answer) => {
+		const forwarded = ask(passOn(request), (answer) => {
 			const isEngine = /assets\/worker-[\w-]+\.js/.test(request.url ?? "");
 			const { "content-length": _, ...headers } = answer.headers;
 			response.writeHead(answer.statusCode ?? 500, headers);
 			if (isEngine) response.write(code);
 			answer.pipe(response);
-		}).end();
+		});
+		// The cluster may not be listening yet.
+		forwarded.on("error", () => response.destroy()).end();
 	});
 	server.on("upgrade", (request, socket) => {
 		const forwarded = ask(passOn(request));

@@ -28,7 +28,7 @@ test.skipIf(noBrowser !== null)(
 	async () => {
 		const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
 		const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
-		const ports = { "base-port": first, http, visitors, from: 4_200, to: 6_000, nodes: 2, "data-dir": folder };
+		const ports = { "base-port": first, http, visitors, from: 4_200, to: 6_000, nodes: 2, nice: 0, "data-dir": folder };
 		const cluster = new DaemonProcess(["cluster", ...Object.entries(ports).map(([name, value]) => `--${name}=${value}`)]);
 		const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
 		const states = (): Promise<NodeState[]> =>
