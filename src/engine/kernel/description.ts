@@ -18,48 +18,48 @@ export type Item = string | VectorStatement;
 /** The name of the pointer to the constants. */
 export const CONSTANTS_NAME = "CONSTANTS";
 
-/** Operations on the operands a, b and c. Those up to "addHighProduct" apply to each lane separately; the others move lanes. */
-export type Operation =
-	| "add"
-	| "sub"
-	| "mul"
+/** Operations on the operands a, b and c. */
+export type Operation = PortableOperation | NativeIntegerOperation | LaneMove;
+
+/** These exist in WebAssembly and in machine code, and apply to each lane separately. */
+type PortableOperation =
+	| ("add" | "sub" | "mul" | "and" | "addIntegers" | "subIntegers")
 	/** a * b + c */
 	| "multiplyAdd"
 	/** c - a * b */
 	| "negativeMultiplyAdd"
 	/** Undefined if an operand is NaN. */
 	| "max"
-	| "and"
-	| "addIntegers"
-	| "subIntegers"
 	/** Defines a variable, or assigns to it. All other names are defined exactly once. */
-	| "copy"
-	/** The minimum of unsigned integers. This and all following operations exist only in machine code. */
+	| "copy";
+
+/** These exist only in machine code for AVX-512, and apply to each lane separately. */
+type NativeIntegerOperation =
+	/** The minimum of unsigned integers. */
 	| "minIntegers"
-	/** Arithmetic shift by the number of bits in the lane of the second operand. */
+	/** Arithmetic shift of a by b bits. */
 	| "shiftRight"
 	/** c + the lower or the upper 52 bits of a * b, where a and b are integers of 52 bits: AVX-512 IFMA. */
-	| "addLowProduct"
-	| "addHighProduct"
-	/** Swaps lanes l and l ^ 4, l ^ 2, l ^ 1. */
-	| "swapHalves"
-	| "swapPairs"
-	| "swapNeighbours"
-	/** (b[L - 1], a[0], ..., a[L - 2]) */
+	| ("addLowProduct" | "addHighProduct");
+
+/** These move lanes, and exist only in machine code. Each needs a certain L. */
+type LaneMove =
+	/** L = 8: swap lane l with lane l ^ 4, l ^ 2 or l ^ 1, respectively. */
+	| ("swapHalves" | "swapPairs" | "swapNeighbours")
+	/** L = 8: (b[7], a[0], ..., a[6]) */
 	| "shiftLanes"
-	/** (a[2], a[3], b[0], b[1]). This and the next five operations need L = 4. */
+	/** L = 8: lane l of the result is b[a[l]]; a holds integers. */
+	| "permute"
+	/** L = 4: (a[2], a[3], b[0], b[1]) */
 	| "innerHalves"
-	/** (a[1], b[0], a[3], b[2]). */
+	/** L = 4: (a[1], b[0], a[3], b[2]) */
 	| "innerNeighbours"
-	/** (a[0], a[0], a[2], a[2]) and (a[1], a[1], a[3], a[3]). */
-	| "evenLanes"
-	| "oddLanes"
-	/** (a[0], a[1], a[3], a[2]). */
+	/** L = 4: (a[0], a[0], a[2], a[2]) and (a[1], a[1], a[3], a[3]) */
+	| ("evenLanes" | "oddLanes")
+	/** L = 4: (a[0], a[1], a[3], a[2]) */
 	| "swapUpperPair"
-	/** (b[0], a[1], a[2], a[3]). */
-	| "replaceFirstLane"
-	/** Lane l of the result is b[a[l]]; a holds integers. */
-	| "permute";
+	/** L = 4: (b[0], a[1], a[2], a[3]) */
+	| "replaceFirstLane";
 
 export type MaskedOperation = "sub" | "addIntegers" | "subIntegers" | "copy";
 
@@ -72,7 +72,7 @@ interface Address {
 /** Whether a load copies one double into all lanes. "pair" (machine code with L = 4) copies two doubles into both halves of the vector. */
 export type Broadcast = boolean | "pair";
 
-/** `operands` are all vectors and masks that a statement reads. The last three kinds exist only in machine code. */
+/** `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and "where" exist only in machine code. */
 export type VectorStatement =
 	| (Address & { readonly kind: "load"; readonly target: Vector; readonly broadcast: Broadcast })
 	| (Address & { readonly kind: "store"; readonly operands: readonly [Vector] })

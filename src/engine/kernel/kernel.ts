@@ -30,7 +30,7 @@ export const FIELDS = {
 	rowTwiddles: "address of the factor of the row pass's twiddles that depends on the row: vectors w, w^2, w^3 for each row and stage",
 	laneRoots: "address of the twiddles of the stage that works across the lanes of a vector, for each row",
 	specialWeights: "address of (1 + zeta) / 4 for each point of the special rows",
-	specialMirrors: "address of an i32 for each point of the special rows: the offset of its mirror point in the row",
+	specialMirrors: "address of an i32 for each point of the special rows: the offset of its mirror point in the row, in bytes",
 	scratch: "address of this thread's three spare rows, for copies of mirror points and for multiplier - subtrahend",
 	pairs: "address of the pairs of a row and its mirror row: two i32 each",
 	pairCount: "number of these pairs",
@@ -73,7 +73,7 @@ export function isAddress(field: Field): boolean {
 	return FIELDS[field].startsWith("address of ");
 }
 
-/** The functions that a kernel exports. All their parameters are 32-bit integers. */
+/** The functions that a squaring kernel exports. All their parameters are 32-bit integers. */
 export interface KernelFunctions {
 	/** Does `count` iterations of an OPERATION. An iteration is a row pass and a column pass. */
 	iterate(count: number, operation: number): void;
@@ -132,7 +132,7 @@ export const CONSTANTS = {
 
 /**
  * Offsets in the record for the "- 2" of a Lucas-Lehmer step. The host writes the exponent, and the shift by which the residue is rotated. In each step
- * the kernel updates the shift, and writes where the bit with the value 2 is: from its group down to whether its word is odd, and the bit in the word.
+ * the kernel updates the shift, and writes where the bit with the value 2 is: group, band, row in the band, column, lane, odd or even word, bit in the word.
  */
 export const SUBTRACTION = {
 	exponent: 0,
@@ -157,7 +157,7 @@ export const POLYNOMIAL = { one: 0, scale: 8, entries: 16, first: 0, second: 4, 
 /** A product of polynomials takes this many calls of convolve(), because a call cannot be interrupted. */
 export const CONVOLVE_PARTS = 16;
 
-/** convolve() works on pieces of about this size, which fit the L2 cache. */
+/** convolve() works on pieces of about this size, so that they can stay in the L2 cache. */
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 
 /** Offsets of the two counters of the threads' barrier, and of the counter of work items. Each has a cache line of its own. */
@@ -169,15 +169,15 @@ export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } a
  */
 export const FLAG_BYTES = 4;
 
-/** With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this, because x86 can scale an index by 8 at most. */
+/** With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this, because an x86 address can scale an index only up to 8. */
 export const FLAG_STEP = 8;
 
-/** Number of columns in the narrowest groups. Machine code prefetches this many columns ahead. */
+/** Number of columns in the narrowest groups. Where the column pass prefetches, it does so this many columns ahead. */
 export const NARROW_GROUP_COLUMNS = 4;
 
 /**
- * Describes two tables with an entry for each pattern of flag bits, by their offsets in doubles. An entry of `overflow` is a vector that corrects the
- * weights; one of `bases` is the vectors 2^-b and 2^b for words of b bits. With 8 lanes, masks select between the entries for all lanes and for none.
+ * Describes two tables by their offsets in doubles. An entry of `overflow` is a vector that corrects the weights; one of `bases` is the vectors 2^-b and 2^b
+ * for words of b bits. There is an entry for each pattern of flag bits or, with 8 lanes, just two that masks select from: all lanes flagged, and none.
  */
 export function flagTables(lanes: number) {
 	const patterns = isWide(lanes) ? [2 ** lanes - 1, 0] : Array.from({ length: 2 ** lanes }, (_, pattern) => pattern);
@@ -192,7 +192,7 @@ export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number 
 }
 
 /**
- * The largest N for which the kernel reads complete weights from `wordWeights`, or 0 if it never does. That table saves a third of the carry's
+ * The largest N for which the carry reads complete weights from `wordWeights`, or 0 if it never does. That table saves a third of the carry's
  * operations, but it is twice as large as the data.
  */
 export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {

@@ -1,16 +1,16 @@
 // The radices with which a transform can begin, and the order in which these stages leave their results. The kernel generator and the host's tables
 // must agree on both. The first stage of the FFT is a DFT of T points. A stage of odd radix F may follow; the later stages have radix 4.
 
-/** The values of T. */
+/** The values of T that all kernels support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 
-/** Values of T that need more than 16 vector registers. They are used only with AVX-512, for a single residue. */
+/** Further values of T, for the kernel that squares a single residue with AVX-512, which has 32 vector registers. */
 export const WIDE_POINT_COUNTS = [9, 21] as const;
 
 /** Values of F. A transform without an odd stage has F = 1. */
 export const ODD_RADICES = [3, 5, 7] as const;
 
-/** Products of polynomials use an FFT with the same stages. Returns its shortest length for this many coefficients: a power of 4, possibly times F. */
+/** Products of polynomials use an FFT without the first stage. Returns its shortest length for this many coefficients: a power of 4, possibly times F. */
 export function polynomialLength(coefficients: number): number {
 	const lengths = [1, ...ODD_RADICES].map((radix) => {
 		let length: number = radix;
@@ -40,7 +40,6 @@ export function oddRoot(bin: number, points: number, oddRadix: number): number {
 /** After both stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i k / (T F)), and this returns each chunk's k. */
 export function chunkOrder(points: number, oddRadix: number): number[] {
 	const children = oddRadix === 1 ? [0] : binOrder(oddRadix);
-	return binOrder(points).flatMap((bin) =>
-		children.map((child) => (oddRoot(bin, points, oddRadix) + points * child) % (points * oddRadix)),
-	);
+	const chunks = points * oddRadix;
+	return binOrder(points).flatMap((bin) => children.map((child) => (oddRoot(bin, points, oddRadix) + points * child) % chunks));
 }

@@ -1,5 +1,5 @@
-// Lists the kernels that the build creates, with the properties of each. A kernel is the generated SIMD code for squaring or for trial factoring.
-// Names that start with "native" are x86-64 machine code, the others WebAssembly; the number is the width of the vectors in bits.
+// Lists the generated kernels (SIMD code for squaring or for trial factoring) with their properties, and defines how the factoring kernels get their
+// parameters. Names that start with "native" are x86-64 machine code, the others WebAssembly; the number is the width of the vectors in bits.
 
 /** The folder with NAME.wasm, NAME.so and NAME.dll. The path is the same from the sources and from the bundled program. */
 export const KERNELS_FOLDER = new URL(/* @vite-ignore */ "../../../dist/kernels/", import.meta.url);
@@ -10,7 +10,7 @@ export interface Variant {
 	readonly lanes: number;
 	/** In WebAssembly this needs relaxed SIMD. */
 	readonly fusedMultiplyAdd: boolean;
-	/** Whether each lane squares a separate residue, with its own exponent. */
+	/** Whether each lane works on a separate number: a residue with its own exponent, or a candidate for a factor. */
 	readonly independentLanes: boolean;
 }
 
@@ -59,21 +59,21 @@ export function lanesOf(kernel: KernelName | LaneKernelName): number {
 
 /**
  * Offsets in bytes of the parameters and the result of a factoring kernel (generator/factor-powers.ts). The kernel gets a list of numbers j, stored as
- * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. Machine code multiplies `high` by 2^52 first.
+ * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. For machine code, `high` is in units of 2^52.
  */
 export const FACTOR_PARAMETERS = {
 	low: 0,
 	high: 8,
 	distance: 16,
-	/** The power of 2 with which the squarings start, and their number. */
+	/** The kernel begins with `start`, a power of 2, and squares it `steps` times modulo q. */
 	start: 24,
 	steps: 32,
 	/** A vector that contains a value near 0 if there is a factor. */
 	result: 64,
-	/** 8 bytes for each squaring, which say whether its result is doubled: a mask for machine code, a factor for WebAssembly. */
+	/** A bit for each squaring, which says whether its result is doubled. Each takes 8 bytes: a mask for machine code, a factor for WebAssembly. */
 	bits: 128,
 	length: 384,
 } as const;
 
-/** Bits per word of a candidate. native: in machine code. double and singleDouble: in WebAssembly, for candidates of two words and of one word. */
+/** Bits per word of a candidate. Machine code uses `native`. In WebAssembly a word is a double: `double` if a candidate takes two, `singleDouble` if one. */
 export const FACTOR_WORD_BITS = { native: 52, double: 48, singleDouble: 51 } as const;

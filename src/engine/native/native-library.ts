@@ -1,5 +1,5 @@
 // Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code. compiler/ writes them as shared libraries, and node:ffi
-// calls them. A library keeps no state: the first argument of each function is the address of an array with its global variables.
+// calls them. A library keeps no state: the first argument of a kernel's functions is the address of an array with its global variables.
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
@@ -54,7 +54,7 @@ interface Refusal {
 /** Libraries stay open, because looking up their functions takes a millisecond. */
 const opened = new Map<NativeName, NativeLibrary<NativeName> | Refusal>();
 
-/** Never throws. On an unsupported processor or system, with an older Node, or under Node's permission model, it returns the reason instead. */
+/** On an unsupported processor or system, with an older Node, or under Node's permission model, this returns the reason instead of a library. */
 export function openNativeLibrary<Name extends NativeName>(kernel: Name): NativeLibrary<Name> | Refusal {
 	const library = opened.get(kernel) ?? open(kernel);
 	opened.set(kernel, library);

@@ -1,6 +1,6 @@
 // Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the matrices with the residues, the tables, and each
-// thread's work areas. All addresses are in bytes, and data that different threads write lies on different cache lines. Most names here are those of the
-// kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
+// thread's work areas. All addresses are in bytes. Each part starts on a new cache line, so that threads do not disturb each other. Most names here are
+// those of the kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
 import { CONSTANTS_END, COUNTERS, MAX_RAISE_BITS, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES, SUBTRACTION } from "../kernel/kernel.ts";
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, flagTables, laneRootVectors, maxLengthWithWeightTable } from "../kernel/kernel.ts";
 import type { FieldValues } from "../kernel/kernel.ts";
@@ -85,20 +85,19 @@ export type ThreadFields = FieldValues & { readonly products: number; readonly o
 
 /** Returns the fields for thread 0. Those of the other threads differ only in the addresses in `layout.threads`. */
 export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
-	const { tables, threads } = layout;
-	const [area] = threads;
+	const [area] = layout.threads;
 	if (area === undefined) throw new RangeError("a transform needs a thread");
 	const specialRows = specialRowsOf(shape);
 	return {
 		...shape,
 		...layout,
 		...area,
-		...tables,
+		...layout.tables,
 		subtrahend: 0,
 		pairCount: rowPairs(shape).length,
 		specialRows: specialRows.length,
 		secondSpecialRow: specialRows[1] ?? 0,
-		threads: threads.length,
+		threads: layout.threads.length,
 		words: shape.length,
 	};
 }

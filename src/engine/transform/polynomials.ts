@@ -12,7 +12,7 @@ import { root } from "./roots.ts";
  */
 export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
 
-/** What all threads are told to do. `count` is the number of iterations or, for polynomials, of coefficients. The last two are addresses of factors. */
+/** A command for all threads. `count` is the number of iterations or, for polynomials, of coefficients. `multiplier` and `subtrahend` are addresses. */
 export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
 /** Runs one work item with this thread's kernel. `fields` are the usual values of the kernel's global variables. */

@@ -133,13 +133,7 @@ function fillSpecialRow(views: TableViews, { lanes, columns, independentLanes }:
 
 /** Returns the binary digits of an integer, reversed, as a fraction: 0, 1/2, 1/4, 3/4, 1/8 ... (the van der Corput sequence). */
 function radicalInverse(integer: number): number {
-	let fraction = 0;
-	let weight = 0.5;
-	for (let rest = integer; rest > 0; rest = Math.floor(rest / 2)) {
-		if (rest % 2 === 1) fraction += weight;
-		weight /= 2;
-	}
-	return fraction;
+	return integer === 0 ? 0 : ((integer % 2) + radicalInverse(Math.floor(integer / 2))) / 2;
 }
 
 /**

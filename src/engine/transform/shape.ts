@@ -7,7 +7,7 @@ import { chunkOrder, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts
 import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 
 export interface Shape {
-	/** T and F, which is 1 without an odd stage. Their product is the number of chunks: the blocks of rows that these two stages produce. */
+	/** T and F, which is 1 without an odd stage. Their product is the number of chunks: the ranges of rows that these two stages produce. */
 	readonly points: number;
 	readonly oddRadix: number;
 	readonly chunks: number;
@@ -28,7 +28,7 @@ export interface Shape {
 	readonly lanesPerResidue: number;
 }
 
-/** The useful pairs of T and F. All others were slower in measurements than these, or than the same length without F. */
+/** The pairs of T and F for all kernels. Those that this file does not list were slower in measurements than these, or than the same length without F. */
 const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 	...POINT_COUNTS.map((points) => [points, 1] as const),
 	[3, 3],
@@ -59,21 +59,9 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 			const rowStages = stages - columnStages;
 			const rows = chunks * 4 ** columnStages;
 			const columns = 4 ** rowStages;
-			const common = {
-				length,
-				points,
-				oddRadix,
-				columnStages,
-				rowStages,
-				lanes,
-				independentLanes,
-				lanesPerResidue,
-				chunks,
-				rows,
-				columns,
-			};
+			const matrix = { points, oddRadix, chunks, columnStages, rowStages, rows, columns };
 			for (let groupColumns = columns; groupColumns >= Math.min(columns, NARROW_GROUP_COLUMNS); groupColumns /= 2) {
-				shapes.push({ ...common, groupColumns, groups: columns / groupColumns });
+				shapes.push({ length, lanes, independentLanes, lanesPerResidue, ...matrix, groupColumns, groups: columns / groupColumns });
 			}
 		}
 	}
@@ -82,7 +70,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 
 type ShapeIdentity = Pick<Shape, "points" | "columnStages" | "groupColumns">;
 
-/** Whether two shapes for the same length are the same. */
+/** Whether two shapes for the same length and kernel are the same. */
 export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 	return a.points === b.points && a.columnStages === b.columnStages && a.groupColumns === b.groupColumns;
 }

@@ -9,7 +9,7 @@ const DEPTHS = 4;
 const CALLS_PER_TRIAL = 3 * DEPTHS;
 /** Shorter calls cannot be timed accurately. */
 const MIN_TIMED_MS = 1;
-/** Calls between two trials, which double each time. Trials are repeated because V8's compiler changes the size of the callers' stack frames. */
+/** Calls between two trials: this doubles up to the maximum. Trials are repeated because V8's compiler changes the size of the callers' stack frames. */
 const FIRST_PAUSE_CALLS = 40;
 const MAX_PAUSE_CALLS = 1_000;
 

@@ -14,7 +14,7 @@ import type { Command } from "./polynomials.ts";
 export const STATE = { serial: 0, stop: 1, ready: 2, nextItem: 3, endItem: 4, busy: 5, length: 6 } as const;
 const COMMAND_LENGTH = 4;
 
-/** A thread that has not started after this time never will. */
+/** A thread that has not started after this time is considered to have failed. */
 const START_TIMEOUT_MS = 20_000;
 
 export interface ThreadData {
@@ -78,6 +78,7 @@ export class Team {
 	}
 }
 
+/** Takes work items from the shared counter and runs them, until none is left. */
 export function takeItems(state: Int32Array, runItem: (item: number) => void): void {
 	const take = () => Atomics.add(state, STATE.nextItem, 1);
 	for (let item = take(); item < Atomics.load(state, STATE.endItem); item = take()) runItem(item);

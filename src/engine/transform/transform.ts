@@ -1,7 +1,7 @@
 // The host side of the arithmetic modulo 2^p - 1. A Transform allocates the memory, fills the tables, and calls a kernel, the generated SIMD code that
 // squares by FFT (../kernel/kernel.ts), in one thread or several. The classes of ../squaring/transform-squarer.ts extend it.
 //
-// It holds a current residue, which all operations replace. Callers read and write it as an array of words (words.ts). In memory it is a matrix whose
+// It holds a current residue, which squarings and products replace. Callers read and write it as an array of words (words.ts). In memory it is a matrix whose
 // columns have gone through the FFT already, and whose rows have not. Slots store further residues as multipliers, with the FFT completed. Kernels with
 // independent lanes hold one residue in each lane of their vectors, each with its own exponent.
 import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
@@ -171,7 +171,7 @@ export class Transform {
 		}
 	}
 
-	/** Returns the largest round-off error (the distance of a result from an integer) since the last call. Results too large to round give 0.5. */
+	/** Returns the largest round-off error (the distance of a result from an integer) that the kernel has measured since the last call, but at most 0.5. */
 	takeRoundOff(): number {
 		let largest = 0;
 		for (const { roundOff } of this.#layout.threads) {
@@ -197,7 +197,7 @@ export class Transform {
 		return this.#layout.slots + slot * this.#layout.slotBytes;
 	}
 
-	/** Runs the operation in all threads. Nothing can interrupt it, so `count` should be small. The last two parameters are addresses, for products. */
+	/** Runs the operation in all threads. Nothing can interrupt it, so `count` should be small. `multiplier` and `subtrahend` are addresses. */
 	#iterate(count: number, operation: number, multiplier = 0, subtrahend = 0): void {
 		if (count === 0) return;
 		const { functions } = this.#kernel;
@@ -213,7 +213,7 @@ export class Transform {
 		else functions.iterate(count, operation);
 	}
 
-	/** Copies the words of a group of columns into or out of the kernel's matrix. There, pairs of words fill lane 0 of row 0, then lane 1, and so on. */
+	/** Copies the words of a group of columns into or out of the kernel's matrix. Pairs of words fill a residue's lanes one after another, row by row. */
 	#copyGroup(address: number, group: number, residues: readonly Int32Array[], direction: "in" | "out"): void {
 		const { shape } = this.#settings;
 		const { lanes, groupColumns, columns, lanesPerResidue } = shape;

@@ -50,7 +50,7 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
 	return words;
 }
 
-/** Returns the same bytes if there is readable memory after them, and a copy otherwise. */
+/** Returns the residue followed by SPARE_BYTES: a view if it has its full length and its buffer has room after it, otherwise a copy. */
 function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 	const length = Math.ceil(exponent / 8) + SPARE_BYTES;
 	if (residue.length === length - SPARE_BYTES && residue.byteOffset + length <= residue.buffer.byteLength)

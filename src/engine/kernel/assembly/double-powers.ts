@@ -95,12 +95,12 @@ export function testOneDouble(numbers: usize, list: usize, count: i32): void {
 
 /** For 2^48 < q < 2^67, if the largest q of a call is less than twice the smallest. The lower double has 33 bits. */
 export function testTwoDoubles(numbers: usize, list: usize, count: i32): void {
-	testPairOfDoubles(numbers, list, count, false);
+	testPairOfDoubles(numbers, list, count, /* isLong */ false);
 }
 
 /** The same for q up to 2^72. The lower double has 43 bits. */
 export function testLongDoubles(numbers: usize, list: usize, count: i32): void {
-	testPairOfDoubles(numbers, list, count, true);
+	testPairOfDoubles(numbers, list, count, /* isLong */ true);
 }
 
 /** Returns a * b + c * d + minusHigh exactly, as the upper bits cancel. With W = 2^43 each product must cancel separately: minusFirst cancels a * b. */

@@ -1,5 +1,5 @@
 // The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form q = 2kp + 1. The caller takes one class of k at a time,
-// k = residue + modulus * j. For a range of j, this removes each q that has a small prime factor r, and lists the remaining j for the slower full test.
+// k = residue + modulus * j. For a range of j, this removes the q that have a small prime factor r, and lists the remaining j for the slower full test.
 //
 // It is a sieve of Eratosthenes with one flag bit for each j: a prime r clears every r-th bit. It does so in one of three ways, depending on the size of r.
 // All data is at fixed addresses, which the constants in capitals give. ../../factoring/factor-kernel.ts calls it.
@@ -12,7 +12,7 @@ const PATTERN_COUNT: i32 = 25;
 /** Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a chunk that starts anywhere in its period. */
 const CHUNK_BYTES: u32 = 1024;
 const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
-/** Primes below this limit have many multiples, which are removed eight at a time. */
+/** The other primes below this limit have many multiples, which are removed eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
 /** The parameters of the full test (../generator/factor-powers.ts), which is compiled into the same module. Its constants are at address 1024. */
@@ -28,7 +28,7 @@ const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
 const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
 /** The loops also clear some bits before and after the flags, so there are unused bytes on both sides. */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
-/** The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes 64 at a time. */
+/** The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes up to 64 at a time. */
 export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + 32768;
 const PADDING_COUNT: i32 = 64;
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
@@ -37,9 +37,9 @@ let primeCount: i32 = 0;
 /** The number of primes that are in use for the current exponent. */
 let usedCount: i32 = 0;
 
-/** Finds the odd primes. Must be called once before anything else. */
+/** Finds the first MAX_PRIMES odd primes. Must be called once before anything else. */
 export function makePrimes(): void {
-	// The area of the list serves as a byte for each number, which is 1 if the number is composite.
+	// The area of the list serves as a byte for each number, which is 1 if the number is composite. The primes are below 2^18, whose root is 2^9.
 	const end: u32 = 1 << 18;
 	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
 		if (load<u8>(LIST + n) != 0) continue;
@@ -50,7 +50,7 @@ export function makePrimes(): void {
 	}
 }
 
-/** Prepares the first `count` primes for p. Divisors of the modulus or of p cannot divide a q. Primes that could themselves be a q are left out. */
+/** Prepares the first `count` primes for p, except p itself, those that could be a q, and divisors of the modulus, for which the caller skips classes. */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;
 	memory.fill(PATTERN_TABLES, 255, PATTERN_COUNT * PATTERN_BYTES);

@@ -1,6 +1,6 @@
 // Prints the description of a kernel (../description.ts) as AssemblyScript, which build.ts then compiles to WebAssembly.
 //
-// WebAssembly's vectors (v128) have 2 doubles, so a vector t5 of 4 lanes becomes two variables, t5 and t5_1, and each statement is printed for both.
+// WebAssembly's vectors (v128) have 2 doubles, so a vector t5 of 4 lanes becomes two variables, t5 and t5_1, and its statements are printed for both.
 // V8's revectorizer joins the halves into one 256-bit register if their operations are next to each other and the upper half is stored first.
 import { CONSTANTS_NAME, type Description, type Operation, type Vector, type VectorStatement } from "../description.ts";
 import type { Variant } from "../variants.ts";
@@ -39,9 +39,8 @@ export function printAssemblyScript({ items, constants }: Description, { lanes, 
 			}
 			case "store": {
 				const { pointer, offset, operands } = statement;
-				return halves
-					.map((half) => `v128.store(${pointer}, ${register(operands[0], half)}, ${offset + REGISTER_BYTES * half});`)
-					.toReversed();
+				const upperFirst = halves.toReversed();
+				return upperFirst.map((half) => `v128.store(${pointer}, ${register(operands[0], half)}, ${offset + REGISTER_BYTES * half});`);
 			}
 			case "operation": {
 				const { target, operation, operands } = statement;
@@ -49,9 +48,8 @@ export function printAssemblyScript({ items, constants }: Description, { lanes, 
 				if (operation === "copy") {
 					const isDeclared = variables.has(target);
 					variables.add(target);
-					return halves.map(
-						(half) => `${isDeclared ? register(target, half) : `let ${register(target, half)}: v128`} = ${operandList(half)};`,
-					);
+					const leftSide = (half: number): string => (isDeclared ? register(target, half) : `let ${register(target, half)}: v128`);
+					return halves.map((half) => `${leftSide(half)} = ${operandList(half)};`);
 				}
 				const builtIn = operation === "max" && !fusedMultiplyAdd ? "f64x2.pmax" : BUILT_INS[operation];
 				if (builtIn !== undefined) return halves.map((half) => `const ${register(target, half)} = ${builtIn}(${operandList(half)});`);

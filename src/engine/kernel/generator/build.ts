@@ -40,7 +40,8 @@ async function readAssembly(name: string): Promise<string> {
 
 /** Duplicates each line of code that contains $, once for each half of a 256-bit vector: `x$` becomes `x_0` and `x_1`. */
 function expandHalves(source: string): string {
-	return source.replace(/^(?!\s*\/\/).*\$.*$/gm, (line) => {
+	const codeLineWithDollar = /^(?!\s*\/\/).*\$.*$/gm;
+	return source.replace(codeLineWithDollar, (line) => {
 		const halves = [0, 1].map((half) => line.replaceAll("$", `_${half}`));
 		// V8 joins two 128-bit operations into one of 256 bits only if the upper half is stored first.
 		return (line.trim().startsWith("v128.store") ? halves.toReversed() : halves).join("\n");

@@ -24,7 +24,7 @@ export function loadCarryConstants(e: Emitter) {
 	};
 }
 
-/** For AVX-512: loads the vectors that the flags select. These are the correction for an overflow, and 2^-b and 2^b for small and for big words. */
+/** For AVX-512: loads the vectors that the flags select: the correction for an overflow, and 2^-b and 2^b, which the table has for big words first. */
 function loadSelectable(e: Emitter) {
 	const { overflow, bases } = flagTables(e.lanes);
 	const load = (table: number, index: number) => e.load("g_flagTables", table + index * e.lanes);

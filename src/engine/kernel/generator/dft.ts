@@ -1,5 +1,5 @@
 // Emits the building blocks of the kernel's FFT: discrete Fourier transforms (DFTs) of a few complex vectors in registers. Their number of points, T, is
-// 4, 8, odd, or 2 or 3 times a coprime odd number. The outputs are called bins, and come in the order of binOrder(T).
+// 4, 8, odd, or twice an odd number. The outputs are called bins, and come in the order of binOrder(T).
 //
 // The FFT is organised as a reduction of polynomials. A node is a polynomial modulo y^n - zeta. With w = zeta^(1/4), a stage of radix 4 splits it into
 // its remainders modulo y^(n/4) - w, + w, - iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
@@ -92,7 +92,7 @@ export function inverseAndForward(
 	}
 }
 
-/** The DFT for any T except 4 and 8, with the bins in their natural order 0, 1, 2 ... */
+/** The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ... */
 function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
 	const factor = coprimeFactor(a.length);
@@ -192,22 +192,15 @@ function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 	// m1 exp(-2 pi i / 8) is a1, and m3 exp(-2 pi i 3 / 8) is -n.
 	const a1 = { re: e.mul(sqrtHalf, e.add(m1.re, m1.im)), im: e.mul(sqrtHalf, e.sub(m1.im, m1.re)) };
 	const n = { re: e.mul(sqrtHalf, e.sub(m3.re, m3.im)), im: e.mul(sqrtHalf, e.add(m3.re, m3.im)) };
-	return [
-		add(e, s0, a0),
-		add(e, s1, a1),
-		subTimesI(e, s2, m2),
-		sub(e, s3, n),
-		sub(e, s0, a0),
-		sub(e, s1, a1),
-		addTimesI(e, s2, m2),
-		add(e, s3, n),
-	];
+	const sums = [add(e, s0, a0), add(e, s1, a1), subTimesI(e, s2, m2), sub(e, s3, n)];
+	const differences = [sub(e, s0, a0), sub(e, s1, a1), addTimesI(e, s2, m2), add(e, s3, n)];
+	return [...sums, ...differences];
 }
 
 /** The difference between sqrt(3)/2 and the nearest double. */
 const SINE_60_ERROR = 5.0175421109034514e-17;
 
-/** The rounding error of sqrt(3)/2 is large, and a transform of 9 points would contain it four times with the same sign. So it is corrected. */
+/** The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would contain it four times with the same sign. So it is corrected. */
 function timesSine60(e: Emitter, sine: Vector, d: Complex): Complex {
 	const rest = e.constant(SINE_60_ERROR);
 	return { re: e.addProduct(e.mul(rest, d.re), sine, d.re), im: e.addProduct(e.mul(rest, d.im), sine, d.im) };

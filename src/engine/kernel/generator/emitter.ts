@@ -111,8 +111,8 @@ export class Emitter {
 	}
 
 	/**
-	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so only the
-	 * odd multiples need variables. If `distance` is "d", this emits d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
+	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so only some
+	 * multiples need variables. If `distance` is "d", this emits d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
 	 */
 	stridedAddresses(distance: string, count: number): (pointer: string) => string[] {
 		const multiples = Array.from({ length: count }, (_, k) => {
@@ -138,7 +138,7 @@ export class Emitter {
 		this.#items.push({ kind: "operation", target: variable, operation: "copy", operands: [value] });
 	}
 
-	/** Loads the vector that is `offset` doubles after `pointer`. Here and below, a pointer is the name of a variable in the emitted code. */
+	/** Loads the vector that is `offset` doubles after `pointer`. Here and below, a pointer is a variable of the emitted code, or in machine code also a sum. */
 	load(pointer: string, offset = 0, broadcast: Broadcast = false): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "load", target, pointer, offset: offset * BYTES_PER_DOUBLE, broadcast });
@@ -227,7 +227,7 @@ export class Emitter {
 		return target;
 	}
 
-	/** Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L - 2]). */
+	/** Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L - 2]). For machine code only. */
 	shiftLanes(vector: Vector, before: Vector): Vector {
 		if (this.avx512) return this.operation("shiftLanes", vector, before);
 		return this.operation("innerNeighbours", this.operation("innerHalves", before, vector), vector);

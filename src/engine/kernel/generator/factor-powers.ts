@@ -12,7 +12,7 @@ import type { Description, Mask, Vector } from "../description.ts";
 import { FACTOR_PARAMETERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
-/** Processing this many independent vectors together was the fastest. Callers must provide a multiple of 64 candidates (8 vectors of 8 lanes). */
+/** Processing this many independent vectors together was the fastest. The list of candidates must be padded to a multiple of 64 (8 vectors of 8 lanes). */
 const VECTORS = 8;
 /** The operations of these vectors are interleaved, and each starts this many operations after the previous one. This distance was the fastest. */
 const INTERLEAVE_LAG = 6;
@@ -27,7 +27,7 @@ interface PowerSteps {
 	readonly finish: () => Vector;
 }
 
-/** The emitted functions get the address of the parameters (`numbers`), and a list of `count` numbers j. Their candidates are q = low + high + distance * j. */
+/** The emitted functions get the address of the parameters (`numbers`), and a list of `count` numbers j. FACTOR_PARAMETERS describes how j determines q. */
 export function describeFactorPowers(variant: Variant): Description {
 	const e = new Emitter(variant);
 	for (const hasTwoWords of [false, true]) {
@@ -57,7 +57,7 @@ function emitTests(e: Emitter, hasTwoWords: boolean): void {
 		e.interleave(squares, INTERLEAVE_LAG, e.avx512 || !e.fusedMultiplyAdd);
 		e.line(`stepAddress += ${BYTES_PER_DOUBLE};`);
 	});
-	// One vector collects the results of all candidates. If a lane is close to 0, the host checks them one by one.
+	// One vector collects the results of all candidates. If a lane is close to 0, the host looks for the factor among them.
 	const closestToZero = (a: Vector, b: Vector) => e.operation(e.avx512 ? "minIntegers" : "max", a, b);
 	const result = FACTOR_PARAMETERS.result / BYTES_PER_DOUBLE;
 	e.store("numbers", powers.map(({ finish }) => finish()).reduce(closestToZero, e.load("numbers", result)), result);

@@ -35,7 +35,7 @@ export function describeKernel(variant: Variant): Description {
 /** How often a thread polls a barrier before it sleeps. This takes some 40 us; the others often arrive sooner than it could sleep and wake up. */
 const MAX_SPINS = 20_000;
 
-/** The round-off error of all words is measured only once in this many iterations, beginning with the first, so that it costs almost no time. */
+/** The round-off error of all words is measured once in this many iterations, beginning with the first, and whenever the words are tripled. */
 const ITERATIONS_PER_CHECK = 256;
 
 /** Each thread takes about this many batches of row pairs in an iteration. The smaller they are, the less time a thread waits for the last one. */

@@ -7,10 +7,10 @@
 // change is added to its T inputs instead. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
 import { carrySteps, loadCarryConstants } from "./carry.ts";
-import { add, mul } from "./complex.ts";
+import { add, mapParts, mul } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 
-/** Emits locateTwo(), which runs before the column pass. It doubles each residue's shift, and writes the position of bit b into its SUBTRACTION record. */
+/** Emits locateTwo(), which runs before the column pass. In a Lucas-Lehmer step it doubles each shift, and writes bit b's position to a SUBTRACTION record. */
 export function emitLocateTwo(e: Emitter): void {
 	const { lanes, independentLanes } = e;
 	// Pairs of words (complex numbers) fill the first lane of a row, then its second lane, and so on. Each lane has 4^rowStages of them.
@@ -71,8 +71,7 @@ export function emitSubtractTwo(e: Emitter): void {
 			const word = carrySteps(e, loadCarryConstants(e), { row, rowInverse: row, column, columnInverse: column }, 0);
 			// The unit vector clears all lanes except the word's.
 			const weight = e.mul(word.weight(), e.load("unitVector"));
-			const { re, im } = e.broadcastComplex("negatedBit");
-			const value = { re: e.mul(weight, re), im: e.mul(weight, im) };
+			const value = mapParts(e.broadcastComplex("negatedBit"), (part) => e.mul(weight, part));
 			e.line(`let z: usize = buffer + row * rowStride + columnInGroup * ${e.complexBytes};`);
 			e.line(`let root: usize = g_pointRoots + band * g_points * ${rootBytes};`);
 			// Adds the value to the vector z in each band c, times the element (band, c) of the DFT's matrix.

@@ -1,6 +1,6 @@
 // Emits the row pass, the middle of a squaring. The data is a matrix of complex vectors, whose columns the column pass has transformed (../kernel.ts). What
 // remains is a separate FFT for each row. To square a point, the kernel also needs its mirror point, which has the conjugate root (point-product.ts). The
-// mirror points of a row are all in one other row, in reverse order. So for each pair of a row and its mirror row, the emitted code does this:
+// mirror points of a row are usually in one other row, in reverse order. So for each pair of a row and its mirror row, the emitted code does this:
 //
 //   forwardRow() for both   the stage across the lanes of the vectors (lane-mixing.ts), and all radix-4 stages except the last
 //   rowProduct()            the last stage, the squares (or the products with the multiplier), and the first inverse stage
@@ -31,7 +31,7 @@ export function emitRowPass(e: Emitter): void {
 	if (!e.independentLanes) emitLaneMixing(e);
 	for (const operation of POINT_OPERATIONS) emitLastStage(e, operation);
 	const hasShortRows = e.native && !e.independentLanes;
-	if (hasShortRows) emitLastStage(e, "square", true);
+	if (hasShortRows) emitLastStage(e, "square", { isOwnMirror: true });
 	emitRowSubtraction(e);
 	emitWholeRows(e);
 	emitPairs(e);
@@ -59,7 +59,7 @@ export function prepareMultiplier(): void {
 `);
 }
 
-/** Mirror rows have their lanes reversed. With AVX-512 this needs a variant of forwardRow(); in other kernels the table of roots does it. */
+/** For a single residue, mirror rows have their lanes reversed. With AVX-512 this needs a variant of forwardRow(); otherwise the table of roots does it. */
 function forwardMirrorName(e: Emitter): string {
 	return e.avx512 && !e.independentLanes ? "forwardMirrorRow" : "forwardRow";
 }
@@ -87,7 +87,7 @@ function emitRowStage(e: Emitter, direction: Direction): void {
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of four vectors. p moves forward through a row, and m
  * backward from the end of the mirror row. With isOwnMirror, p and m are the two ends of special row 1, whose mirror points are in reversed lanes.
  */
-function emitLastStage(e: Emitter, operation: PointOperation, isOwnMirror = false): void {
+function emitLastStage(e: Emitter, operation: PointOperation, { isOwnMirror = false } = {}): void {
 	const isProduct = operation === "multiply";
 	const name = `row${isProduct ? "Multiply" : "Square"}${isOwnMirror ? "Within" : ""}`;
 	e.block(`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`, () => {
@@ -200,7 +200,7 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 		m2 = multiplierRow(mirror, operation, g_scratch + bytes);
 	}
 	rowProduct(operation, p, m + bytes, p2, m2 + bytes, g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes});
-	// The forward transform prefetched the first half of the next rows.
+	// In machine code, mixing the lanes has prefetched the first half of the next rows.
 	inverseRow(p, r, stages, 0, nextRow + half);
 	inverseRow(m, mirror, stages, 1, nextMirror + half);
 }

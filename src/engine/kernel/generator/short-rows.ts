@@ -1,4 +1,4 @@
-// Emits squareShortRows(), a faster replacement for the row pass (row-pass.ts) in short FFTs, for machine code only. The FFT's data is a matrix of complex
+// Emits squareShortRows(), a faster row pass (row-pass.ts) for squarings with short FFTs, in machine code only. The FFT's data is a matrix of complex
 // vectors. If its rows have only 4 or 16 of them, the loads, stores and calls of the general code cost too much. Each row goes through the same steps:
 //
 //   mix the lanes (the FFT stage across a vector) -> one or two radix-4 stages -> square each point -> inverse stages -> unmix the lanes
@@ -70,7 +70,7 @@ function emitSpecialRowsOfFour(e: Emitter, count: number): void {
 	});
 }
 
-/** `special` is 0 for row 0, and 1 for the other special row. The mirror points of vector i are in other lanes of vector 3 - i, except in lane 0 of row 0. */
+/** `special` is 0 for row 0, and 1 for the other special row. The mirror points of vector i are in vector 3 - i, except for lane 0 of row 0. */
 function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, replaceFirst: ReturnType<typeof firstLaneReplacer>): void {
 	const row = e.newName();
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
@@ -95,7 +95,7 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 /**
  * A row of 16 vectors has two radix-4 stages. The outer one splits it into four nodes. The inner one, the squares and the inverse inner stage are done by
  * rowSquare() for a pair and by rowSquareWithin() for special row 1 (both from row-pass.ts), and by squareFirstRow() for row 0. The last argument of
- * mixLanes() and unmixLanes() is an address to prefetch: each call fetches half a row of the next pair.
+ * mixLanes() and unmixLanes() is an address to prefetch: the calls for a pair each fetch half a row of the next pair.
  */
 function emitRowsOfSixteen(e: Emitter, name: string): void {
 	emitOuterStage(e, "forward");

@@ -4,8 +4,8 @@
 //   s = 0   row 0, a polynomial modulo y^n - 1. Points 0 and 1 are their own mirrors. Each octave (points 2-3, 4-7, 8-15 ...) is its own mirror in reverse.
 //   s = 1   the row modulo y^n + 1, if the number of rows is even. The whole row is its own mirror in reverse.
 //
-// The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and the kernel first copies all
-// mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
+// The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and in general the kernel first
+// copies the mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
 //
 // In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier.
 // g_NAME is the field NAME of FIELDS (../kernel.ts). row-pass.ts emits forwardRow(), inverseRow() and the other functions that are not defined here.
@@ -65,7 +65,7 @@ function gatherMirror(p: usize, s: i32, target: usize): void {
 }`);
 }
 
-/** The same in machine code. The mirror points of vector i are in other lanes of the i-th vector from the end. Only lane 0 of row 0 needs the table. */
+/** The same in machine code. The mirror points of vector i are in the i-th vector from the end, except for lane 0 of row 0, which needs the table. */
 function emitVectorGathering(e: Emitter): void {
 	for (const special of [0, 1]) {
 		e.block(`function gatherMirror${special}(p: usize, target: usize, mirrors: usize): void`, () => {

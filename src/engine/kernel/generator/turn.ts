@@ -30,7 +30,7 @@ interface Turn {
 	/** T */
 	readonly points: number;
 	readonly mode: keyof typeof MODES;
-	/** Whether it measures the round-off error of all words, and can multiply them by 3. Otherwise it measures only the even words of band 0. */
+	/** Whether it measures the round-off error of all words, and can multiply them by 3. Otherwise it measures at most the even words of band 0. */
 	readonly checkAll: boolean;
 	/** Whether it reads complete weights from a table, as short transforms do, instead of multiplying a row's and a column's factor. */
 	readonly isTabled: boolean;
@@ -56,7 +56,7 @@ const PARAMETERS =
 	"buffer: usize, columns: i32, rowStride: usize, bandStride: usize, carries: usize, columnWeights: usize, flags: usize, flagStride: usize";
 const ARGUMENTS = PARAMETERS.replaceAll(/: \w+/g, "");
 
-/** Emits all variants, and functions that choose the variant for the transform at run time: turnColumns(), closeColumns() and so on, and turnShort(). */
+/** Emits all variants, and functions that choose the variant for the transform at run time: turnColumns(), closeColumns() and so on. */
 export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
 	const longestTabled = maxLengthWithWeightTable(e);
 	const switchByPoints = (call: (points: number) => string): string =>

@@ -2,8 +2,8 @@
 // AVX-512 instructions, and allocates the registers on the way. Vectors that several blocks share have a fixed "home", either a register or a stack slot.
 //
 // When registers run out, it spills the value whose next use is furthest away (L. A. Belady 1966): if a, b and c are read again after 2, 9 and 5 steps,
-// b loses its register. It prefers values that are still in memory, because these need no store. It also delays each load until the value is used, and
-// lets an instruction read its last operand from memory where that saves a register.
+// b loses its register. It prefers values that are still in memory, because these need no store. Where possible, it delays a load until the value is
+// used, and lets an instruction read its last operand from memory where that saves a register.
 import type { Operation } from "../../kernel/description.ts";
 import type { Assembler, Memory } from "./assembler.ts";
 import { BlockUses, type FunctionUsage, locationOf, type MemoryLocation, readsOf, type Step } from "./block.ts";
@@ -31,6 +31,7 @@ export interface Storage {
 	readonly slots: Slots;
 }
 
+/** Numbers the spill slots in a function's stack frame. `count` is how many the frame needs. */
 export class Slots {
 	readonly #free: number[] = [];
 	count = 0;
@@ -44,8 +45,8 @@ export class Slots {
 	}
 }
 
-/** Mask register 0 cannot select lanes: as the mask of an instruction, 0 means all lanes. */
 const MASK_REGISTERS = 8;
+/** Mask register 0 cannot select lanes: as the mask of an instruction, 0 means all lanes. */
 const ALL_LANES = 0;
 
 /** Assigns the homes. Constant masks and the first `pinned` shared vectors get registers, from the highest down. The other shared vectors get slots. */
@@ -182,7 +183,7 @@ class Allocator {
 		this.#assign(target, register);
 	}
 
-	/** Emits an instruction that overwrites a third operand, which must differ from a and b. That operand is copied first if it is needed later. */
+	/** Emits an instruction that overwrites a third operand. That operand is copied first if it is needed later. */
 	#computeInPlace(target: string, instruction: string, [a, b]: readonly [string, string], overwritten: string, mask = ALL_LANES): void {
 		const first = this.#toRegister(a);
 		const second = this.#asOperand(b);

@@ -1,4 +1,4 @@
-// The assembler of the compiler that translates kernels into machine code (module.ts). Each method appends one x86-64 instruction: on 64-bit integers, or
+// The assembler of the compiler that translates kernels into machine code (module.ts). Most methods append one x86-64 instruction: on 64-bit integers, or
 // on vectors of doubles for AVX2 (4 lanes) or AVX-512 (8 lanes, with masks). The library iced-x86 does the encoding, and its `Code` names an instruction
 // with the kinds of its operands. This module adds labels, and one interface for both vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
@@ -68,9 +68,9 @@ export interface VectorSet {
 	readonly store: Code;
 	readonly broadcast: Code;
 	/** The feature bits that the processor must report in CPUID leaf 7, EBX. */
-	readonly features: number;
+	readonly cpuidBits: number;
 	/** The bits of the register state that the operating system must save, in XCR0. */
-	readonly state: number;
+	readonly xcr0Bits: number;
 }
 
 export const AVX2: VectorSet = {
@@ -83,9 +83,9 @@ export const AVX2: VectorSet = {
 	load: Code.VEX_Vmovupd_ymm_ymmm256,
 	store: Code.VEX_Vmovupd_ymmm256_ymm,
 	broadcast: Code.VEX_Vbroadcastsd_ymm_m64,
-	features: 1 << 5,
+	cpuidBits: 1 << 5,
 	// XMM and YMM registers.
-	state: 0b110,
+	xcr0Bits: 0b110,
 };
 export const AVX512: VectorSet = {
 	bytes: 64,
@@ -97,10 +97,10 @@ export const AVX512: VectorSet = {
 	load: Code.EVEX_Vmovupd_zmm_k1z_zmmm512,
 	store: Code.EVEX_Vmovupd_zmmm512_k1z_zmm,
 	broadcast: Code.EVEX_Vbroadcastsd_zmm_k1z_xmmm64,
-	// F, DQ and VL.
-	features: (1 << 16) | (1 << 17) | (1 << 31),
+	// The extensions AVX-512 F, DQ and VL.
+	cpuidBits: (1 << 16) | (1 << 17) | (1 << 31),
 	// Also masks, the upper halves of ZMM0 to 15, and ZMM16 to 31.
-	state: 0b1110_0110,
+	xcr0Bits: 0b1110_0110,
 };
 
 /** The instructions for the vector operations (../../kernel/description.ts). Some of those that move lanes need a constant that selects the lanes. */

@@ -6,7 +6,7 @@ import { type Body, type Expression, hasCall, isVector, namesIn, type Statement,
 
 export type Step = Extract<Statement, { kind: "set" }> | VectorNode;
 
-/** Straight-line code, and the statement that ends it: a call, a loop, a branch or a jump. */
+/** Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the store of an integer. */
 interface BasicBlock {
 	readonly steps: readonly Step[];
 	/** Undefined for the last block of a list of statements. */
@@ -147,7 +147,7 @@ function firstAfter(step: number, steps: readonly number[]): number {
 	return steps.find((each) => each > step) ?? Number.POSITIVE_INFINITY;
 }
 
-/** Coalesces copies: `t = a + b; variable = t` becomes `variable = a + b`, unless the variable's old value is read in between. */
+/** Coalesces copies: `t = a + b; variable = t` becomes `variable = a + b`, unless the variable is used in between, or t is needed separately. */
 function coalesceCopies(original: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
 	const steps = [...original];
 	for (let i = 0; i < steps.length; i++) {

@@ -1,8 +1,8 @@
 // Compiles one function of a kernel (generated SIMD code) from its syntax tree to x86-64 machine code, for module.ts. This file handles the stack frame,
 // the control flow and the integer expressions, and passes each basic block to allocator.ts, which emits the vector instructions.
 //
-// The integer code is simple rather than fast, because nearly all of the time goes into vectors: the most used variables have a register each, and every
-// expression is computed in rax. A caller passes its arguments on the stack. The called function preserves the variables' registers, but no vectors.
+// The integer code is simple rather than fast, because nearly all of the time goes into vectors: the most used variables have a register each, and
+// expressions are computed in rax. A caller passes its arguments on the stack. The called function preserves the variables' registers, but no vectors.
 import { Code, Register } from "iced-x86";
 import { allocate, evictOldest, type Location, type ScalarCode, type Storage, storageFor } from "./allocator.ts";
 import { type Address, type Assembler, type Condition, type Constant, isConstant, Label, type Memory, type Operand } from "./assembler.ts";
@@ -183,6 +183,7 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.bind(after);
 	}
 
+	/** Jumps to the label if the condition has the truth value `wanted`. */
 	#jumpIf(condition: Expression, wanted: boolean, label: Label): void {
 		const isComparison = condition.kind === "operation" && condition.operator in NEGATED;
 		const [left, right] = isComparison ? condition.parts : [condition, ZERO];
@@ -320,13 +321,10 @@ class FunctionCompiler implements ScalarCode {
 			const isShifted =
 				other.kind === "operation" && other.operator === "<<" && other.parts[1].kind === "number" && other.parts[1].value <= 3;
 			const [index, bits] = isShifted ? other.parts : [other, ZERO];
-			if (base.kind === "variable" && index.kind === "variable" && bits.kind === "number")
-				return {
-					base: this.#addressRegister(base.name),
-					index: this.#addressRegister(index.name),
-					scale: 2 ** bits.value,
-					displacement: offset,
-				};
+			if (base.kind === "variable" && index.kind === "variable" && bits.kind === "number") {
+				const scale = 2 ** bits.value;
+				return { base: this.#addressRegister(base.name), index: this.#addressRegister(index.name), scale, displacement: offset };
+			}
 		}
 		this.#evaluate(pointer);
 		this.#scratchContents.clear();

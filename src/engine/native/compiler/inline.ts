@@ -1,8 +1,8 @@
 // The inlining pass of the compiler that translates kernels into machine code (module.ts). Without it, calls would take a third of the time of a short
 // squaring. It works on the syntax tree, and handles two cases:
 //
-//   A function that only returns an expression is substituted into the caller's expression: `square(a) + b` becomes `a * a + b`.
-//   A call statement is replaced by the function's statements, if they are few. Its variables get a suffix, so that they differ from the caller's.
+//   A function that only returns an expression is substituted for a call whose arguments are constants or local variables: `square(a)` becomes `a * a`.
+//   A call statement is replaced by the function's statements, if canBeInlined() allows it. Its variables get a suffix, so that they differ from the caller's.
 import { flatten, isVector, mapParts } from "./syntax-tree.ts";
 import type { Body, Call, Expression, FunctionNode, Module, Statement } from "./syntax-tree.ts";
 
@@ -86,7 +86,7 @@ function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<str
 	return new Map(parameters.map(({ name }, i) => [name, parts[i] as Expression]));
 }
 
-/** The function must not return early or call itself. It must not use vectors, because the caller may make calls, which preserve no vector registers. */
+/** The function must be short, and must neither contain a return nor call itself. It must not use vectors, which the caller's other calls would destroy. */
 function canBeInlined({ name, body }: FunctionNode): boolean {
 	const all = flatten(body);
 	const isPlain = all.every((each) => !isVector(each) && each.kind !== "return" && !(each.kind === "call" && each.parts[0].name === name));

@@ -1,6 +1,6 @@
 // Wraps the machine code of a kernel (module.ts) in a minimal shared library: an ELF file (System V ABI) for Linux, or a PE32+ file (Microsoft's "PE
-// Format") for Windows. The files contain only the code, which is executable but not writable, and the names of its functions. They have no relocations,
-// initialisation or dependencies. They are mapped into memory as they are, so every address equals its offset in the file.
+// Format") for Windows. Apart from headers, they contain the code, which is executable but not writable, and the names of its functions. They have no
+// relocations, initialisation or dependencies. They are mapped into memory as they are, so every address equals its offset in the file.
 
 export const PAGE_BYTES = 4096;
 
@@ -169,7 +169,7 @@ function assembleFile(length: number, parts: readonly (readonly [offset: number,
 	return file;
 }
 
-/** Numbers in the byte order of the machine that builds, which is little-endian as in both formats. */
+/** Numbers in the byte order of the machine that builds, which must be little-endian, as both formats are. */
 function u16(...values: readonly number[]): Uint8Array {
 	return new Uint8Array(Uint16Array.from(values).buffer);
 }

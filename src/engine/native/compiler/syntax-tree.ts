@@ -1,8 +1,8 @@
 // The front end of the compiler that translates kernels into x86-64 machine code (module.ts): the types of its syntax tree, and the parser.
 //
 // The input (../../kernel/description.ts) is a list of vector statements and of lines of scalar code, in a small subset of AssemblyScript. The parser
-// replaces each vector statement by a placeholder call, lets a TypeScript parser read the text, and converts the result. Anything outside of the subset
-// throws. All scalars are 64-bit integers, so expressions have no types.
+// replaces each vector statement by a placeholder call, lets a TypeScript parser read the text, and converts the result. It throws on unsupported
+// syntax. All scalars are 64-bit integers, so expressions have no types.
 import { parseAst } from "rolldown/parseAst";
 import type { Condition } from "./assembler.ts";
 import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } from "../../kernel/description.ts";
@@ -145,10 +145,8 @@ class Parser {
 				return this.#simpleStatement(node.expression);
 			case "ForStatement": {
 				const condition = this.#expression(node.test ?? this.#fail(node));
-				return [
-					...this.#simpleStatement(node.init),
-					{ kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#simpleStatement(node.update)] },
-				];
+				const init = this.#simpleStatement(node.init);
+				return [...init, { kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#simpleStatement(node.update)] }];
 			}
 			case "WhileStatement":
 				return [{ kind: "loop", parts: [this.#expression(node.test)], bodies: [this.#body(node.body), []] }];
@@ -269,7 +267,7 @@ function constant(value: Expression = number(0)): number {
 	return value.value;
 }
 
-/** Creates an operation, simplified if one operand is a constant. A division by a power of 2 becomes a shift, as kernels never divide negative numbers. */
+/** Creates an operation, simplified for some constant operands. A division by a power of 2 becomes a shift, as kernels never divide negative numbers. */
 function operation(operator: string, left: Expression, right: Expression): Expression {
 	if (operator === "&&") return { kind: "choice", parts: [left, right, number(0)] };
 	if (!OPERATORS.has(operator)) throw new SyntaxError(`not supported: the operator ${operator}`);

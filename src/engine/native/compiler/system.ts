@@ -1,5 +1,5 @@
 // Emits the parts of a kernel's x86-64 machine code that deal with the outside, for the compiler in module.ts: the entry points for the calling
-// conventions of Linux (System V) and Windows, the check whether the processor can run the code, and the atomic operations with which threads wait.
+// conventions of Linux (System V) and Windows, the check whether the processor can run the code, and the atomic operations with which threads cooperate.
 import { SYSTEM_FUNCTIONS } from "../native-library.ts";
 import { Code } from "iced-x86";
 import { type Assembler, type Constant, Label, type Operand } from "./assembler.ts";
@@ -14,11 +14,10 @@ export const WORD_BYTES = 8;
 const CALLEE_SAVED = [rbx, rbp, r12, r13, r14, r15];
 /** Registers of the second argument and those after it; the first is the address of the globals. */
 const SYSTEM_V_ARGUMENTS = [rsi, rdx, rcx];
+const WINDOWS_ARGUMENTS = [rdx, r8, r9];
 const WINDOWS_CALLEE_SAVED = [rdi, rsi];
 /** Only their lowest 128 bits must be preserved. */
 const WINDOWS_CALLEE_SAVED_VECTORS = [6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
-/** Including the address of the globals. */
-const WINDOWS_ARGUMENTS = [rcx, rdx, r8, r9];
 
 /** Emits an entry point with System V's calling convention. It calls `target`, which expects its arguments on the stack. */
 export function emitEntry(asm: Assembler, { name, parameters }: FunctionNode, target: Label): void {
@@ -48,7 +47,9 @@ export function emitWindowsEntry(asm: Assembler, entry: Label): void {
 	for (const register of WINDOWS_CALLEE_SAVED) asm.push(register);
 	asm.arithmetic("sub", rsp, { value: saved.length * asm.vectors.bytes });
 	for (const { vector, address } of saved) asm.storeVector(address, vector);
-	[rdi, ...SYSTEM_V_ARGUMENTS].forEach((register, i) => asm.mov(register, WINDOWS_ARGUMENTS[i] ?? rax));
+	// Moves the address of the globals and the other arguments from Windows' registers to those of System V.
+	asm.mov(rdi, rcx);
+	SYSTEM_V_ARGUMENTS.forEach((register, i) => asm.mov(register, WINDOWS_ARGUMENTS[i] as number));
 	asm.call(entry);
 	for (const { vector, address } of saved) asm.loadVector(vector, address);
 	asm.emit(Code.VEX_Vzeroupper);
@@ -69,7 +70,7 @@ const IFMA = 1 << 21;
  */
 export function emitProcessorCheck(asm: Assembler, usesIfma: boolean): void {
 	const unsupported = new Label();
-	const { features, state } = asm.vectors;
+	const { cpuidBits, xcr0Bits } = asm.vectors;
 	const cpuid = (leaf: number): void => {
 		asm.mov(rax, { value: leaf });
 		asm.mov(rcx, { value: 0 });
@@ -82,16 +83,18 @@ export function emitProcessorCheck(asm: Assembler, usesIfma: boolean): void {
 		asm.jumpIf("!=", unsupported);
 	};
 	asm.push(rbx);
+	// Leaf 0 returns the highest leaf that the processor has.
 	cpuid(0);
 	asm.arithmetic("cmp", rax, { value: FEATURES_LEAF });
 	asm.jumpIf("<", unsupported);
 	cpuid(1);
 	requireBits(rcx, FMA_AND_XSAVE);
 	cpuid(FEATURES_LEAF);
-	requireBits(rbx, usesIfma ? features | IFMA : features);
+	requireBits(rbx, usesIfma ? cpuidBits | IFMA : cpuidBits);
+	// The register XCR0 tells which vector registers the operating system saves.
 	asm.mov(rcx, { value: 0 });
 	asm.emit(Code.Xgetbv);
-	requireBits(rax, state);
+	requireBits(rax, xcr0Bits);
 	const emitReturn = (result: number): void => {
 		asm.mov(rax, { value: result });
 		asm.pop(rbx);
