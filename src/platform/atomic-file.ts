@@ -1,5 +1,5 @@
 // Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part. The new content goes to a
-// temporary file, which is synced to the disk and then renamed over the old one.
+// temporary file, which is normally synced to the disk, and then renamed over the old one.
 import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle, mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -12,7 +12,7 @@ export function writerPidOf(name: string): number | undefined {
 	return pid === undefined ? undefined : Number(pid);
 }
 
-/** Creates the folder if necessary. With `backupPath` the old file is moved there instead of being replaced. Rejects with the system's error. */
+/** Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for a moment there is no file at `path`. */
 export async function writeAtomically(
 	path: string,
 	pieces: Iterable<Uint8Array | string> | AsyncIterable<Uint8Array | string>,

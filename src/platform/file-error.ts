@@ -1,9 +1,9 @@
-// Recognizes errors of the file system, and explains each to the user in one line: what is wrong, and what to do about it.
+// Recognizes errors of the file system, and explains the common ones to the user in one line: what is wrong, and what to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
 
-/** Whether the operating system caused the error, such as a full disk or a missing permission. Any other error is a bug of this program. */
+/** Whether the operating system caused the error, such as a full disk or a missing permission. */
 export function isSystemError(error: unknown): error is Error & { readonly code: string } {
 	return error instanceof Error && "code" in error && typeof error.code === "string" && "syscall" in error;
 }
@@ -24,7 +24,7 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && (error.code === "ENOSPC" || error.code === "EDQUOT");
 }
 
-/** Returns one line that names the path. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
+/** Returns one line that names the path, if it is known. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { code, message } = error as NodeJS.ErrnoException;
 	if (path === undefined) return message;

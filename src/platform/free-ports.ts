@@ -28,7 +28,7 @@ export function createPortAllocator(rowLength: number, { lowest, highest }: { re
 	};
 }
 
-/** Returns undefined if the port is in use. */
+/** Returns undefined if the port cannot be opened, usually because it is in use. */
 async function tryListen(port: number): Promise<Server | undefined> {
 	const server = createServer().listen(port, "127.0.0.1");
 	try {

@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { attempt } from "../common/attempt.ts";
 import { LOOPBACK } from "../common/address.ts";
 
-/** These interfaces lead only to this machine's own containers. */
+/** The names that Docker gives to interfaces that lead only to this machine's own containers. */
 const CONTAINER_INTERFACE = /^(docker|br-|veth)/;
 
 /** IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none. */

@@ -1,5 +1,5 @@
-// Drop-in replacements for Node's functions that open, rename and remove files. On Windows a virus scanner, an indexer or a backup program can lock a file
-// for a moment, which makes these operations fail; there they are retried for a few seconds. Other systems have no such locks, and get no retries.
+// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows a virus scanner, an indexer or a backup program can lock a file
+// for a moment, which makes these operations fail; there they are retried for a few seconds. On other systems they are not retried.
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -51,7 +51,7 @@ export function withRetriesSync<Args extends unknown[], Result>(action: (...args
 	};
 }
 
-/** Whether Windows reports that a file is locked, or will be deleted when the last program closes it. */
+/** The codes that Windows reports for a file that is locked or about to be deleted. A permission that is really missing looks the same. */
 function isLocked(error: unknown): boolean {
 	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
 }

@@ -1,5 +1,5 @@
 // The Python code that runs around a user's respond function (see python-respond.ts). It provides the globals of the original exercise's node.py
-// (https://github.com/Haseeb-Qureshi/p2p_assignment), such as STATE and send_message_to, so that a solution written for that exercise runs unchanged.
+// (https://github.com/Haseeb-Qureshi/p2p_assignment), such as STATE and send_message_to, which solutions of that exercise rely on.
 // Such a function works by side effects. For each message, _handle() copies the real node's state into those globals, calls the function, and returns
 // what it changed and sent as JSON. One interpreter may serve many simulated nodes, so each node has its own globals.
 

@@ -47,6 +47,7 @@ export class Python {
 	 * Both this method and the returned function throw a PythonError if the Python code raises an exception.
 	 */
 	load(source: string, file: string): Respond {
+		// The source may be a whole program with a Flask web server, or contain literals such as [*a, b]. MicroPython supports neither.
 		callPython(file, this.#load, withoutUnpacking(withoutServer(source)), file);
 		return (state, message) => {
 			const stateFields = [state.id, state.peers, state.biggest_prime, state.biggest_prime_sender, state.msg_id, state.hasSeen(message)];

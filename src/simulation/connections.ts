@@ -47,17 +47,18 @@ export class End {
 }
 
 const RETRANSMIT_MS = 300;
+const FIRST_EPHEMERAL_PORT = 40_000;
 
 export class Connections {
 	protected readonly clock: Clock;
 	protected readonly chance: SeededRandom;
-	/** By link number. */
+	/** By link number: the id by which a node knows one of its connections. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
 	/** The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are retransmitted until the direction works again. */
 	readonly silent = new Set<string>();
 	maxDelayMs = 20;
-	/** Whether nodes see accepted connections as local. */
+	/** Whether nodes see their connections as coming from their own machine. */
 	readonly loopback: boolean;
 	#nextLink = 1;
 
@@ -88,8 +89,8 @@ export class Connections {
 			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
 		if (to === undefined || !to.isUp || to.openLinks >= MAX_LINKS)
 			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
-		const diallerEnd = this.#createEnd(from, true, delayMs);
-		const listenerEnd = this.#createEnd(to, false, delayMs);
+		const diallerEnd = this.#createEnd(from, /* isDialler */ true, delayMs);
+		const listenerEnd = this.#createEnd(to, /* isDialler */ false, delayMs);
 		diallerEnd.other = listenerEnd;
 		listenerEnd.other = diallerEnd;
 		const { loopback } = this;
@@ -97,7 +98,7 @@ export class Connections {
 		this.clock.after(delayMs, () => {
 			if (!listenerEnd.isAlive) return;
 			listenerEnd.open = true;
-			const remoteAddress = `${diallerHost}:${40_000 + listenerEnd.link}`;
+			const remoteAddress = `${diallerHost}:${FIRST_EPHEMERAL_PORT + listenerEnd.link}`;
 			to.opened({ link: listenerEnd.link, direction: "accepted", address: remoteAddress, host: diallerHost, loopback });
 		});
 		notifyDialler(2 * delayMs, () => {

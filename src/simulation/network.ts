@@ -16,7 +16,7 @@ import { Clock, Timer } from "./clock.ts";
 import { type Host, Connections } from "./connections.ts";
 import { SeededRandom } from "./random.ts";
 
-/** A node caps the ttl of forwarded messages at that of its own PRIMEs. This value is high enough that the cap has no effect. */
+/** The ttl of a node's own PRIMEs. It is this high because it also raises the cap that the node puts on the ttl of the messages that it forwards. */
 const SIMULATED_TTL = 63;
 
 interface SimulationOptions {
@@ -24,7 +24,7 @@ interface SimulationOptions {
 	readonly peers: readonly (readonly number[])[];
 	/** The id of node 0, which is its port; the others follow. */
 	readonly firstPort: number;
-	/** Each connection gets a random latency up to this. */
+	/** Each connection gets a random mean latency up to this. */
 	readonly maxDelayMs: number;
 	readonly seed: number;
 	/** Called for every message that a node sends or receives. */
@@ -50,7 +50,7 @@ export class Simulation {
 
 	constructor({ peers, firstPort, maxDelayMs, seed, onMessage, respond }: SimulationOptions) {
 		this.chance = new SeededRandom(seed);
-		this.connections = new Connections(this.clock, this.chance, true);
+		this.connections = new Connections(this.clock, this.chance, /* loopback */ true);
 		this.connections.maxDelayMs = maxDelayMs;
 		this.nodes = peers.map((configured, index) => {
 			const addresses = configured.map((peer) => `127.0.0.1:${firstPort + peer}`);
@@ -60,7 +60,6 @@ export class Simulation {
 		for (const node of this.nodes) node.start();
 	}
 
-	/** Advances the virtual time. */
 	advance(ms: number): void {
 		this.clock.runUntil(this.clock.now + ms);
 	}
@@ -85,7 +84,7 @@ export class SimulatedNode implements Host {
 		this.port = port;
 		this.#connections = connections;
 		connections.attach(this);
-		// secondsPerCheck is above 0, so that the node emits "check" for each claim, which is answered from the list below.
+		// A secondsPerCheck of 0 would mean "too long to test". With 1 the node asks for a test of an announced prime, which `check` below answers.
 		this.#node = new Node(
 			{ key: null, advertise: null, timing: TIMING, searches: false, ...options },
 			{

@@ -1,6 +1,6 @@
 // The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes, forwards their logs and writes each to a file, restarts
 // nodes that crash, and stops them all at the end. Its base class (conditions.ts) holds the list of nodes and the simulated network conditions.
-// No node outlives this process, even after kill -9: our own daemons exit when their IPC channel closes, and other programs have a watchdog process.
+// Child processes end with this one, even after kill -9: our own daemons when their IPC channel closes, other programs (on Unix) through a watchdog.
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
@@ -36,11 +36,9 @@ interface ClusterDependencies {
 
 /** Shows the user what happens in a cluster: either the live view on the terminal, or plain lines. */
 export interface ClusterOutput {
-	/** Shows a line of a node's log. */
 	readonly showLogLine: (line: string) => void;
 	/** Shows a message of the supervisor itself. */
 	readonly report: (line: string, tone?: Tone) => void;
-	/** Called when the cluster begins to shut down. */
 	readonly onStopping: () => void;
 	/** Restores the terminal, and prints a last message. */
 	readonly close: (lastMessage?: string) => void;
@@ -49,10 +47,11 @@ export interface ClusterOutput {
 export class Cluster extends ClusterConditions implements ClusterControl {
 	readonly #config: ClusterConfig;
 	readonly #dependencies: ClusterDependencies;
+	/** Tests announced primes on behalf of the nodes, so that they need not all run the same test. */
 	readonly #checks: ReturnType<typeof createSharedChecks>;
 	readonly #finished = new Set<Member>();
 	#output!: ClusterOutput;
-	/** True from run() until close(). Processes may start only during that time. */
+	/** True from run() until close() or killAll(). Processes may start only during that time. */
 	#isRunning = false;
 	#closing: Promise<void> | null = null;
 
@@ -72,7 +71,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			port: clusterPort(this.#config, index),
 			http: this.#dependencies.firstHttpPort + index,
 			peers,
-			// --listeners N and --ours N each apply to the last N of the initial nodes. Nodes that are added later are listeners.
+			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last N initial nodes. Nodes added later are listeners.
 			isListener: index >= nodes - listeners,
 			isOurs: index >= nodes - ours && index < nodes,
 			process: null,
@@ -104,7 +103,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		await started;
 	}
 
-	/** Lets every node save its work and exit. Can be called any number of times. */
+	/** Asks every node to save its work and exit, and kills those that take too long. Can be called any number of times. */
 	close(): Promise<void> {
 		this.#closing ??= this.#stopAll();
 		return this.#closing;
@@ -136,7 +135,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 				log.write(`${line}\n`);
 			},
 			onStderr: log.write,
-			onHeld: (count) => this.update(member, { heldMessages: count }),
+			onHeld: (countDuringPause) => this.update(member, { heldMessages: countDuringPause }),
 			onCheck: (request) => void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
 		});
 		if (!isRestart) this.#output.report(`node ${port}: pid ${process.pid}, log in ${logPath}`);
@@ -152,6 +151,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			return void ended.then((exit) => this.#onExit(member, exit));
 		}
 		const exit = await ended;
+		// A student who disconnects from the class is not a failure to start.
 		if (exit.hasLeftClass === true) this.#onExit(member, exit);
 		else if (this.#isRunning && !member.isKilled) {
 			const reason = exit.stderrTail.replace(/^gimps-node: /, "").trim() || `it ${exit.description}`;
@@ -159,7 +159,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		}
 	}
 
-	/** Reports that a node has exited, and restarts it unless the exit was intended. */
+	/** While the cluster runs: reports that a node has exited, and schedules its restart unless the exit was intended. */
 	#onExit(member: Member, exit: ExitStatus): void {
 		const { port } = member;
 		if (!this.#isRunning) return;
@@ -188,7 +188,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		return member.process.kill();
 	}
 
-	/** Starts a node that is down. Returns false if it is already running. */
+	/** Starts a node that is down. Returns false if it is unknown or already running, or if the cluster is not running. */
 	start(port: number): boolean {
 		const member = this.members.find((candidate) => candidate.port === port);
 		if (member === undefined || member.process !== null || !this.#isRunning) return false;
@@ -197,7 +197,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		return true;
 	}
 
-	/** Adds a node and starts it. Returns false if the cluster is full. */
+	/** Adds a node and starts it. Returns false if either step fails. */
 	add(): boolean {
 		const port = this.addStopped();
 		return port !== null && this.start(port);
@@ -214,8 +214,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Chooses the peers of a new node: the running nodes with the fewest links, with ties broken at random, so that no node becomes a hub. Users' programs
-	 * may be broken, so if the cluster also has nodes that run gimps-node, one of those is always chosen.
+	 * Chooses the peers of a new node among the running nodes (before run(): among all). Those with the fewest initial links come first, with ties broken
+	 * at random, so that no node becomes a hub. Users' programs may be broken, so if a candidate runs gimps-node (`isOurs`), one such node is included.
 	 */
 	#choosePeers(): number[] {
 		const linkEnds = this.members.flatMap(({ port, peers }) => peers.flatMap((peer) => [port, peer]));

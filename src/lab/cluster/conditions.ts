@@ -1,6 +1,6 @@
 // The base class of Cluster (cluster.ts). It holds what the dashboard page shows and changes: the list of nodes, and the simulated network conditions.
-// Users can delay all messages, pause them and step through them, and cut and reconnect links. This class only sends the conditions to the nodes; each
-// node applies them to its own messages (daemon/link-conditioner.ts).
+// Users can delay all messages, pause them and step through them, and cut and reconnect links. This class only passes the conditions on; each
+// node, or the relay for a user's program, applies them to the node's messages (daemon/link-conditioner.ts).
 import type { ConditionerMessage } from "../../daemon/link-conditioner.ts";
 import { type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
@@ -8,7 +8,7 @@ import type { NodeProcess } from "./node-process.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {
-	/** The port on which the node listens, which is also its id. */
+	/** The port at which other nodes dial it, which is also its id. */
 	readonly port: number;
 	/** The port of the node's HTTP server. */
 	readonly http: number;
@@ -16,13 +16,13 @@ export interface Member {
 	readonly peers: readonly number[];
 	/** A listener does not search; it only verifies and forwards the primes of others. */
 	readonly isListener: boolean;
-	/** In a cluster of users' programs: true if this node runs gimps-node instead (--ours). */
+	/** In a cluster that runs a node program written by the user: true if this node runs "our" program, gimps-node, instead (--ours). */
 	readonly isOurs: boolean;
 	/** Null while the node is down. */
 	process: NodeProcess | null;
 	/** True after a user has killed the node from the page. It is then not restarted automatically. */
 	isKilled: boolean;
-	/** While the node is down: when it is going to be restarted and when it exited, in Unix seconds. */
+	/** While the node is down: when it is going to be restarted (null if that is not planned) and when it exited, in Unix seconds. */
 	restartsAt: number | null;
 	endedAt: number | null;
 	/** The last text that it wrote to stderr before it exited. */
@@ -34,7 +34,7 @@ export interface Member {
 export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
 	readonly #subscribers = new Set<() => void>();
-	/** Set by `gimps-node class`: returns the students and their progress, for the page. */
+	/** Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the page shows of the class: how to join, and each student's progress. */
 	lesson: (() => Lesson) | null = null;
 	/** `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };
@@ -79,7 +79,7 @@ export abstract class ClusterConditions {
 		this.#setConditions({ is_paused: false });
 	}
 
-	/** During a pause: delivers the messages that are held back. If there are none, each node runs its overdue timers instead. */
+	/** During a pause: delivers the messages that are held back. If there are none, it sends "turn", on which our own daemons run their overdue timers. */
 	step(): void {
 		if (!this.#conditions.is_paused) return;
 		const message: ConditionerMessage = this.#countHeldMessages() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };

@@ -19,14 +19,13 @@ export interface NodeProcess {
 	send(message: ConditionerMessage | CheckAnswer): void;
 	/** Asks the node to save its work and exit. */
 	stop(): void;
-	/** Kills the node and every process that it started. Returns false if it has already exited. */
+	/** Kills the node immediately. Returns false if it has already exited. */
 	kill(): boolean;
 }
 
 export interface ExitStatus {
 	/** Completes a sentence that begins with "the node", for example "was ended by SIGKILL". */
 	readonly description: string;
-	/** True if the exit code was 0. */
 	readonly isSuccess: boolean;
 	/** The last text that it wrote to stderr, or the reason why it could not be started. */
 	readonly stderrTail: string;
@@ -37,7 +36,7 @@ export interface ExitStatus {
 export interface NodeEvents {
 	/** Receives each line of the node's log, without the newline. */
 	readonly onLog: (line: string) => void;
-	/** Receives what a user's program writes to stderr. Not called for our own daemon. */
+	/** Receives what a user's program writes to stderr. startOwnNode() does not call it. */
 	readonly onStderr: (text: string) => void;
 	/** Receives the number of messages that the node holds back while the cluster is paused. */
 	readonly onHeld: (count: number) => void;
@@ -56,7 +55,7 @@ export const OUTPUT_TAIL_CHARACTERS = 4_096;
 export function startOwnNode(member: Member, config: ClusterConfig, shared: ReadonlyMap<string, string>, events: NodeEvents): NodeProcess {
 	const { port, http, peers } = member;
 	const options = new Map([["port", String(port)], ["peers", peers.join()], ...shared, ["http", String(http)]]);
-	// A node maintains as many links as it has initial peers, so the network keeps its shape when a lost link is replaced.
+	// With --links, a node maintains as many links as it has initial peers, so the network keeps its shape when a lost link is replaced.
 	if (config.links !== null) options.set("links", String(peers.length));
 	if (member.isListener) options.set("workers", "0");
 	const args = [...options].flatMap(([name, value]) => (value === "" ? [] : [`--${name}=${value}`]));

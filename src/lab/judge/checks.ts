@@ -1,7 +1,7 @@
-// The table of all checks of the judge, the conformance test for nodes that users write in the course (docs/course). Each check has a public id, a level,
-// the rule that it tests, and the section of docs/PROTOCOL.md that explains the rule. The code of the checks is in levels/.
+// The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the course (docs/course). Each has a public id, a level,
+// the rule that it tests, and the section of docs/PROTOCOL.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
 
-/** The chapters of the course, in order. Each is one level, except that level 5 has two parts; --level 5 includes both. */
+/** The chapters of the course that these checks cover, in order. Each is one level, except that level 5 has two parts; --level 5 includes both. */
 export const PARTS = ["1", "2", "3", "4", "5a", "5b", "6", "7"] as const;
 export type Part = (typeof PARTS)[number];
 

@@ -29,7 +29,6 @@ export class Conversation {
 		this.#startedAt = clock();
 	}
 
-	/** Milliseconds since the trial began. */
 	now(): number {
 		return this.#clock() - this.#startedAt;
 	}

@@ -32,6 +32,7 @@ export interface NodeUnderTest {
 	readonly ending: string | null;
 	/** Null until stop() is called. Then true if it had already exited by that time. */
 	readonly isCrashed: boolean | null;
+	/** The end of its output. */
 	readonly stdout: string;
 	readonly stderr: string;
 	/** Sends it this signal, and then kills everything that it started. May be called any number of times. */

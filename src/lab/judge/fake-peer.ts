@@ -1,4 +1,4 @@
-// The peers that the judge impersonates in order to test a user's node, and their links to that node. A fake peer answers PINGs automatically, and
+// The peers that the judge impersonates in order to test a user's node, and their links to that node. By default a fake peer answers PINGs, and
 // otherwise sends only what a check asks it to send. Everything that happens on a link is recorded in the transcript (conversation.ts).
 import { attempt } from "../../common/attempt.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../../protocol/messages/parse.ts";
@@ -8,7 +8,7 @@ import type { Connection, TrialDependencies } from "./dependencies.ts";
 /** A longer line closes its link, so that a node cannot fill the judge's memory. */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
-/** A peer's msg_ids start at its id times this. They thus differ between peers, so a node that confuses two peers' messages fails only the check for that. */
+/** A peer's msg_ids start at its id times this. So they rarely collide, and a node that ignores the originator of an id fails only the check for that. */
 const MESSAGE_IDS_PER_PEER = 1_000;
 
 /** Some or all fields of a message. */
@@ -60,7 +60,6 @@ export class FakePeer {
 		return this.conversation.entries.filter(({ peer }) => peer === this.id);
 	}
 
-	/** Stops listening, and closes all links. */
 	close(): void {
 		this.#stopListening();
 		for (const link of this.links) link.close();

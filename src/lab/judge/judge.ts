@@ -43,7 +43,7 @@ interface JudgeOptions extends Omit<TrialOptions, "firstPort"> {
 	/** Starts the node. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
 	readonly signal: AbortSignal;
-	/** The checks to report. Only the trials that contain them are run. */
+	/** The checks to report. They determine which trials are run. */
 	readonly checks: readonly CheckId[];
 }
 

@@ -22,7 +22,7 @@ const BROADCAST_HOPS = 12;
 const ORIGINS = [3, 10, 17, 24, 6];
 /** With churn: the node that is down during each of those broadcasts. */
 const VICTIMS = [1, 6, 11, 16, 21];
-/** Before the measurements, each node in turn sends a broadcast, this far apart. All nodes then know each other, as in a network that has run for a day. */
+/** Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of each other, as in a network that has run for a day. */
 const WARM_UP_INTERVAL_MS = 150;
 /** How long the nodes then get to connect to the peers that they have learned of. */
 const CONNECT_MS = 6_000;
@@ -31,7 +31,7 @@ const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
 /** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
 const POLL_INTERVAL_MS = 20;
-/** If this many nodes find the same prime within JITTER_MS, their searches must have started at the same time. */
+/** If this many nodes find the same prime within JITTER_MS, their searches have probably started at the same time. */
 const MIN_LOCKSTEP_NODES = 10;
 /** The report names up to this many nodes that missed a broadcast, and otherwise only counts them. */
 const MAX_NAMED_NODES = 5;
@@ -179,7 +179,8 @@ class TestNetwork {
 		program.node.onEntry((entry) => this.#onLogEntry(id, entry));
 		void this.#reportCrash(id, program);
 		this.#applyConditions();
-		if (await Promise.race([program.listening, sleep(this.#options.startWithinMs, false, { ref: false })])) return;
+		const falseAtTimeout = sleep(this.#options.startWithinMs, false, { ref: false });
+		if (await Promise.race([program.listening, falseAtTimeout])) return;
 		program.kill();
 		const { stderrTail } = await program.ended;
 		throw new CommandError(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());

@@ -1,6 +1,6 @@
 // Runs the judge's test scenarios (levels/) in virtual time, to test a respond function instead of a whole program. A respond function is the user's
 // replacement for a node's message handler, so the nodes under test are simulated nodes of gimps-node that call it.
-// This needs no sockets, processes or files, so it also runs in the browser, and it takes only milliseconds.
+// This needs no sockets, processes or files, so it also runs in the browser, and it does not wait for real timeouts.
 import type { Respond } from "../../protocol/respond.ts";
 import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
@@ -15,7 +15,7 @@ import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_
 
 const HOST = "127.0.0.1";
 const FIRST_PORT = 20_000;
-/** Each message is delayed by a random time of up to MAX_DELAY_MS. The seed is fixed, so a function always gets the same verdict. */
+/** Each connection gets a random mean latency of up to MAX_DELAY_MS. The seed is fixed, so that verdicts are reproducible. */
 const SEED = 7;
 const MAX_DELAY_MS = 2;
 /** Longer than over TCP: here polling costs real time, whereas waiting is free. */
@@ -61,7 +61,7 @@ export async function judgeFunction(respond: Respond | undefined, scenarios: rea
 	return outcomes;
 }
 
-/** Advances the virtual clock event by event, until the work has finished or TRIAL_TIMEOUT_MS is reached. Rejects if the work rejects. */
+/** Advances the virtual clock event by event, until the work has finished, no event is left, or TRIAL_TIMEOUT_MS is reached. Rejects if the work rejects. */
 async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void> {
 	const state = { isFinished: false };
 	const finish = (): void => void (state.isFinished = true);
@@ -83,8 +83,7 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 /** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
 function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDependencies {
 	const chance = new SeededRandom(SEED);
-	const isLoopback = true;
-	const connections = new Connections(clock, chance, isLoopback);
+	const connections = new Connections(clock, chance, /* loopback */ true);
 	connections.maxDelayMs = MAX_DELAY_MS;
 	let nextMessageId = 1;
 	return {

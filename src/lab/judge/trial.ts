@@ -17,7 +17,7 @@ type Periods = Readonly<Record<"ping-every" | "evict-every" | "stale-after" | "g
 export const TRIAL_TIMEOUT_MS = 110_000;
 /** Most nodes listen within this time. One that is compiled first may take longer, so the judge then prints a hint and keeps waiting. */
 const SLOW_START_MS = 20_000;
-/** The timeout for anything that a node should do immediately: answer, forward, or close a link. */
+/** The usual timeout for what a node should do immediately: answer, forward, or close a link. */
 export const RESPONSE_MS = 3_000;
 /** Once a node has answered a PING, any reaction to earlier messages is expected within this time. */
 export const QUIET_MS = 300;
@@ -27,7 +27,7 @@ export const SLACK_MS = 1_500;
 export const JITTER_MS = 2_000;
 /** A measured period may differ from the configured one by these factors, in addition to SLACK_MS. */
 export const PERIOD_FACTOR = { min: 0.6, max: 1.4 } as const;
-/** A killed program releases its port within this time. */
+/** How long a restart waits for the killed program to release its port. */
 const PORT_RELEASE_MS = 5_000;
 
 /** The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets PORTS_PER_TRIAL consecutive ones. */
@@ -127,7 +127,7 @@ export class Trial {
 		return peer;
 	}
 
-	/** Waits until the node has processed everything that was sent on the link: sends a PING, awaits the PONG, and then waits for QUIET_MS. */
+	/** Gives the node time to process what was sent on the link: sends a PING, waits briefly for the PONG, and then waits for QUIET_MS. */
 	async sync(link: FakeLink): Promise<void> {
 		const earlierPongs = link.messages("PONG").length;
 		link.send("PING");
@@ -143,7 +143,7 @@ export class Trial {
 		assert(pongs.length <= 1, reason, ...evidence, pongs[0]);
 	}
 
-	/** Starts or restarts the node with these configured peers. Resolves once it accepts connections. */
+	/** Starts or restarts the node with these configured peers. Resolves once it accepts connections; rejects with NotReached if it does not. */
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { startWithinMs, onSlowStart } = this.#options;
 		const { now, canConnect, explainUnreachable } = this.#dependencies;
@@ -175,7 +175,6 @@ export class Trial {
 		this.#options.onOutcome(id, await this.#runCheck(body));
 	}
 
-	/** Shorthand for a check that consists of one call of eventually(). */
 	checkEventually(id: CheckId, condition: () => unknown, withinMs: number, reason: string, ...evidence: Evidence[]): Promise<void> {
 		return this.check(id, () => this.eventually(condition, withinMs, reason, ...evidence));
 	}

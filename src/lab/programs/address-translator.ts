@@ -11,9 +11,9 @@ import type { LinkEnds, LinkEvent } from "./messages.ts";
 
 /** The links that node N dials are numbered from N times this, so link numbers are unique across machines. */
 const LINK_NUMBERS_PER_NODE = 2 ** 32;
-/** A program that leaves more than this unread is disconnected. */
+/** A connection is closed if the program leaves more than this unread on it. */
 const MAX_UNREAD_BYTES = 1_048_576;
-/** Matches every integer in a message, since programs may put ids into fields of their own. Group 1 captures the name of a field that never holds an id. */
+/** Matches every unsigned integer in a message, since programs may put ids into fields of their own. Group 1 captures the name of a field that is known to hold no id. */
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
 /** The limit for lines on one connection: many times what a node sends in a busy network of 100. */

@@ -1,6 +1,6 @@
-// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts one connection per student, makes the student's program a node of
+// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection for each student's program, makes the program a node of
 // the teacher's cluster, and records how far each student has got with the judge, the conformance test of the course.
-// A student keeps the same node id after a disconnection or a restart of either side, and can send messages only in the name of that node.
+// A student normally keeps the same node id after a disconnection or a restart of either side, and can send messages only in the name of that node.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSucc
 const DEFAULT_RECORD = {
 	id: 0,
 	name: "",
-	/** Identifies a returning student: a hash of the machine, the folder and the name. */
+	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
 	key: "",
 	/** The highest level of the judge that the node has passed, and the first rule that it still breaks. */
 	level: 0,

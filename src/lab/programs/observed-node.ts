@@ -31,7 +31,7 @@ export class ObservedNode implements NodeView {
 	readonly #dependencies: Dependencies;
 	readonly #seen = new SeenMessages();
 	readonly #started = Date.now() / 1_000;
-	/** The msg_id of the latest message other than a PRIME that the node sent. A PRIME may carry the msg_id of another node. */
+	/** The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type). A PRIME may carry the msg_id of another node. */
 	#lastMessageId = 0;
 
 	constructor(id: number, name: string, dependencies: Dependencies) {
@@ -72,7 +72,7 @@ export class ObservedNode implements NodeView {
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
-		// A correct node lists the peers from which it has recently received a message, each with the time of the last one.
+		// Of all the nodes that it has met, a correct node lists as peers those from which it has recently received a message. `heard` is the time of the last.
 		const peers = new Map<number, number>();
 		for (const { peer, heard } of acquaintances)
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);

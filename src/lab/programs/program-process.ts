@@ -1,5 +1,5 @@
 // Starts a user's node, which may be written in any language, as a child process. Used by the cluster, the class and the judge.
-// The program may be a shell script or a build tool that starts further processes, so it is always killed together with all its descendants.
+// The program may be a shell script or a build tool that starts further processes, so signals go to its whole process group.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";

@@ -55,7 +55,7 @@ export class Programs {
 
 	/** Listens on the ports at which these nodes are dialled. Rejects if one of the ports is in use. */
 	async open(ids: readonly number[]): Promise<void> {
-		for (const id of ids) await this.#translator.openProxy(id, true);
+		for (const id of ids) await this.#translator.openProxy(id, /* mustEqualId */ true);
 	}
 
 	/** Makes a node reachable for the programs on this machine, wherever it runs. */

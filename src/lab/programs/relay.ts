@@ -84,7 +84,7 @@ export class Relay {
 	}
 
 	/**
-	 * Records that a node announced a prime, and returns the node that gets the credit. As in the protocol, that is the lowest id among the nodes that
+	 * Records that a node announced a prime, and returns the node that gets the credit. That is the lowest id among the nodes that
 	 * announced it within FOUND_TOGETHER_MS of the first. Later announcements, such as those of a restarted program, change nothing.
 	 */
 	creditFinder(exponent: number, finder: number, at: number): number {
@@ -94,7 +94,7 @@ export class Relay {
 		return finder;
 	}
 
-	/** Handles an event from node `event.from`. Events on the links of other nodes are ignored. Returns false if the node exceeds ANNOUNCEMENT_RATE. */
+	/** Handles an event from node `event.from`. Events on others' links are ignored. Returns false if a PRIME is dropped for exceeding ANNOUNCEMENT_RATE. */
 	handleEvent(event: LinkEvent): boolean {
 		const { from, to } = event;
 		const sender = this.#participants.get(from);
@@ -104,7 +104,7 @@ export class Relay {
 			if (link === undefined) this.#openLink(event);
 		} else if (otherEnd(link, from) === to) {
 			if (event.type === "says") return this.#handleLine(event, event.text, sender);
-			sender.conditioner.hangUp(event.link, "");
+			sender.conditioner.hangUp(event.link, /* reason */ "");
 		}
 		return true;
 	}

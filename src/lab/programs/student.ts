@@ -1,6 +1,6 @@
 // The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the student's program, tunnels the program's connections
 // through one connection to the teacher, and tests the program with the judge, the conformance test of the course.
-// The program keeps running while the teacher restarts the class. This process exits when the program does, when the class is over, or on Ctrl-C.
+// The program normally keeps running while the teacher restarts the class. This process exits when the program does, when the class is over, or on Ctrl-C.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -20,7 +20,7 @@ import type { TeacherMessage, StudentMessage, JoinRequest, Welcome } from "./mes
 import { startProgram, waitUntilListening } from "./program-process.ts";
 import { PORT_OFFSET } from "./programs.ts";
 
-/** The judge runs twice: first only level 1, which is quick and gives the class an early result, then all levels up to 7. */
+/** The judge first runs only level 1, which is quick and gives the class an early result. If that passes, it runs all levels up to 7. */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
 const HEARTBEAT_INTERVAL_MS = 5_000;
@@ -153,7 +153,7 @@ class Student {
 		await this.exit(`your node ${description}`);
 	}
 
-	/** Waits until the program listens, then runs the judge on separate copies of it. Rejects if the student leaves meanwhile. */
+	/** Waits until the program listens, then runs the judge on separate copies of it. Rejects if the student leaves while the judge runs. */
 	async #judge(program: ChildProcess, port: number): Promise<void> {
 		const { command, isJudged } = this.#options;
 		if (!(await waitUntilListening(program, port))) return;

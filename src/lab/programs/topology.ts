@@ -9,8 +9,8 @@ export function initialPeers(index: number, nodeCount: number, linksPerNode: num
 	// The last node closes the ring, which accounts for two links of each node. The remaining links are chords.
 	if (index === nodeCount - 1 && linksPerNode > 1) peers.add(0);
 	const chordCount = Math.min(linksPerNode - 2, Math.floor(nodeCount / 2) - 1);
-	// A chord's span is the distance of its ends along the ring. Even nodes count it forwards and odd nodes backwards. Spans are odd, so every chord joins
-	// an even and an odd node, and both choose each other. The first is about 5/12 of the ring, which gives the shortest paths for the 12 nodes of `npm start`.
+	// A chord's span is the distance of its ends along the ring. Even nodes count it forwards and odd nodes backwards. Spans are odd, so in a ring of even
+	// size both ends of a chord choose each other. The first span is about 5/12 of the ring, which gives short paths for the 12 nodes of `npm start`.
 	const firstSpan = 2 * Math.floor((nodeCount * 5) / 12 / 2) + 1;
 	for (let chord = 0; chord < chordCount; chord++) {
 		const span = firstSpan - 2 * chord;

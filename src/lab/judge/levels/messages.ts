@@ -43,7 +43,6 @@ const MAX_DEPTH = 16;
 const MAX_FIRST_LINE_BYTES = 4_096;
 const MAX_LINE_BYTES = 65_536;
 
-/** Writes PINGs to a link in some unusual way. */
 type PingWriter = (link: FakeLink, trial: Trial) => Promise<void> | void;
 /** Raw input for the node, and how the transcript shows it. */
 type Input = readonly [bytes: string, label: string];

@@ -56,7 +56,7 @@ export async function pinging(trial: Trial): Promise<void> {
 
 /** A node must close a link on which nothing valid has arrived within this time. */
 const FIRST_MESSAGE_TIMEOUT_MS = 10_000;
-/** keepSending() sends this many messages per eviction timeout. */
+/** keepSending() sends this many times per eviction timeout. */
 const MESSAGES_PER_TIMEOUT = 4;
 /** The judge accepts an eviction slightly before the timeout, since its clock and the node's may differ. */
 const MIN_TIMEOUT_FACTOR = 0.97;
@@ -297,7 +297,6 @@ async function checkPeerRestart(trial: Trial): Promise<void> {
 	await trial.checkEventually("restart-gossip", isForwarded, RESPONSE_MS, "its PRIME is mistaken for a duplicate", ...oldMessages, prime);
 }
 
-/** The node itself restarts. */
 export async function restarting(trial: Trial): Promise<void> {
 	const configured = await startWithPeer(trial);
 	// SIGKILL gives the node no chance to clean up, as in a crash.
@@ -315,7 +314,7 @@ export async function restarting(trial: Trial): Promise<void> {
 	});
 }
 
-/** Starts the node with one configured peer. Returns the peer once it has received its first message. */
+/** Starts the node with one configured peer. Returns the peer once it has received its first message, or after a timeout. */
 async function startWithPeer(trial: Trial): Promise<FakePeer> {
 	const configured = await trial.createPeer().listen();
 	await trial.start([configured.id]);

@@ -11,7 +11,7 @@ import type { FakePeer, Fields } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, QUIET_MS, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
 
 /**
- * The ttl of the PRIMEs that the judge sends. It must be above 1, so that a forwarded copy differs from the largest prime that a node sends to new peers
+ * The ttl of most PRIMEs at level 4. It must be above 1, so that a forwarded copy differs from the largest prime that a node sends to new peers
  * with ttl 0. It must not be above 2, because gimps-node lowers higher values itself, which would hide that a user's --respond function does not.
  */
 const TTL = 2;
@@ -254,7 +254,7 @@ function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
 
 /** Trial division refutes these claims: 2^23 - 1 has the factor 47, and 15 is not prime. */
 const OBVIOUSLY_FALSE_EXPONENTS = [23, 15] as const;
-/** Only a full test refutes these: the smallest factor of 2^67 - 1 is 193707721, and that of 2^8191 - 1 is 338193759479. */
+/** A quick trial division does not refute these: the smallest factor of 2^67 - 1 is 193707721, and that of 2^8191 - 1 is 338193759479. */
 const SMALL_FALSE_EXPONENT = 67;
 const LARGE_FALSE_EXPONENT = 8_191;
 const TRUE_EXPONENT = 61;
@@ -312,9 +312,9 @@ export async function verifying(trial: Trial): Promise<void> {
 	});
 }
 
-/** The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full test takes days at best. */
+/** The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full test takes far longer than the judge waits. */
 const HUGE_EXPONENT = 136_279_841;
-/** A node that tests it on its main thread stops answering within this time: the numbers grow, and each squaring takes three times as long as the last. */
+/** A node that tests it on its main thread is expected to stop answering within this time, since the number doubles in length with each squaring. */
 const BLOCKED_WITHIN_MS = 10_000;
 
 /** The node receives a claim that it cannot test in a reasonable time. */
