@@ -13,7 +13,7 @@ import type { LinkEnds, LinkEvent } from "./messages.ts";
 const LINK_NUMBERS_PER_NODE = 2 ** 32;
 /** A connection is closed if the program leaves more than this unread on it. */
 const MAX_UNREAD_BYTES = 1_048_576;
-/** Matches every unsigned integer in a message, since programs may put ids into fields of their own. Group 1 captures the name of a field that is known to hold no id. */
+/** Matches unsigned integers anywhere in a message, since programs may put ids into fields of their own. Group 1 captures a field name that rules out an id. */
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
 /** The limit for lines on one connection: many times what a node sends in a busy network of 100. */
