@@ -95,7 +95,7 @@ export abstract class ClusterConditions {
 
 	/** Reconnects two nodes whose link was cut. Returns false if it was not cut. */
 	mend(a: number, b: number): boolean {
-		if (!this.#isCut(a, b)) return false;
+		if (a === b || !this.#isCut(a, b)) return false;
 		this.#setConditions({ cut: this.#conditions.cut.filter((pair) => !(pair.includes(a) && pair.includes(b))) });
 		return true;
 	}
