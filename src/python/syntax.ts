@@ -6,9 +6,10 @@ const TOKENS = /(?:"""(?:\\[^]|[^\\])*?"""|'''(?:\\[^]|[^\\])*?'''|"(?:\\[^]|[^"
 const SPACE_OR_COMMENT = /^[\s#]/;
 const OPENING_BRACKET = /^[([{]$/;
 const CLOSING_BRACKET = /^[)\]}]$/;
-/** A word, a string or a closing bracket. A bracket after it is a call or an index, as in f(x) or a[0], unless the word is one of the KEYWORDS. */
+/** A word, a string or a closing bracket. A bracket after it in the same statement is taken for a call or an index, as in f(x), except after KEYWORDS. */
 const END_OF_VALUE = /^[\w)\]}"']/;
 const KEYWORDS = /^(?:and|assert|await|elif|else|except|from|if|in|is|not|or|return|while|yield)$/;
+const ASSIGNMENT = /^\s*=(?!=)/;
 
 /** An opening bracket and what follows it. All numbers are indices into the list of tokens. */
 interface Bracket {
@@ -26,10 +27,13 @@ export function withoutUnpacking(source: string): string {
 	const unclosed: Bracket[] = [];
 	let previous = "";
 	for (const [index, token] of tokens.entries()) {
+		// Outside brackets, a line break ends the statement.
+		if (unclosed.length === 0 && token.trim() === "" && token.includes("\n")) previous = "";
 		if (SPACE_OR_COMMENT.test(token)) continue;
 		if (CLOSING_BRACKET.test(token)) {
 			const bracket = unclosed.pop();
-			if (bracket?.isLiteral === true) rewriteLiteral(tokens, bracket, index);
+			const isAssignedTo = ASSIGNMENT.test(tokens.slice(index + 1, index + 4).join(""));
+			if (bracket?.isLiteral === true && !isAssignedTo) rewriteLiteral(tokens, bracket, index);
 		} else if (token === ",") unclosed.at(-1)?.commas.push(index);
 		else if (previous === "," || OPENING_BRACKET.test(previous)) unclosed.at(-1)?.itemStarts.push(index);
 		if (OPENING_BRACKET.test(token)) {

@@ -13,6 +13,8 @@ test.each([
 	["x = [[*a], [*b]]", "x = [_list(*a), _list(*b)]"],
 	["for peer in[*a]:", "for peer in _list(*a):"],
 	["except (*ERRORS, KeyError):", "except _tuple(*ERRORS, KeyError):"],
+	["x = y # copy\n[*a, b].sort()", "x = y # copy\n_list(*a, b).sort()"],
+	["x = [*a] == b", "x = _list(*a) == b"],
 ])("%j becomes %j", (source, rewritten) => {
 	expect(withoutUnpacking(source)).toBe(rewritten);
 });
@@ -26,6 +28,9 @@ test.each([
 	"# it's [*a]\nx = '[*a]' + \"{**b}\" + '''\n[*c]'''",
 	"def f(*args, **more):\n\treturn {'a': 2 ** 3, \"b\": [4 * 5]}",
 	"x = [f(*a) for a in b]",
+	"x = y\n[*a, b] = c",
+	"if x:\n\t(first, *others) = a",
+	"x = (f\n(*a))",
 ])("%j stays as it is", (source) => {
 	expect(withoutUnpacking(source)).toBe(source);
 });
