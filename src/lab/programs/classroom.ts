@@ -24,6 +24,7 @@ const IDLE_TIMEOUT_MS = 20_000;
 /** Limits the connections that have not asked to join yet. Far below the usual limit of 1,024 open files. */
 const MAX_PENDING_CONNECTIONS = 128;
 const MAX_NAME_CHARACTERS = 24;
+const MAX_JUDGE_LEVEL = 11;
 /** Enough for a program with ten links, each with a hundred messages a second. */
 const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
 const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSuccess: true, stderrTail: "", hasLeftClass: true };
@@ -218,7 +219,7 @@ export class Classroom {
 			record.ended = "";
 			this.#setCondition(student, message.isJudged === true ? "judging" : "listening");
 		} else if (message.type === "passes") {
-			record.level = Number(message.level) || 0;
+			record.level = Math.min(Number(message.level) || 0, MAX_JUDGE_LEVEL);
 			record.next = textOf(message.next, 200);
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");

@@ -201,3 +201,10 @@ test("the teacher's program cannot start the node of a student who has left", as
 	expect(await program.listening).toBe(false);
 	expect((await program.ended).hasLeftClass).toBe(true);
 });
+
+test("a reported level above the judge's highest counts as the highest", async () => {
+	const { sendToClass } = await enter("ben", "machine 1");
+	sendToClass({ type: "passes", level: 1_000 });
+	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
+	expect(classroom.students[0]?.level).toBe(11);
+});
