@@ -2,6 +2,7 @@
 // A node whose log is not read: it continues with limited memory, reports how many lines were lost, and can be stopped.
 import { once } from "node:events";
 import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
 import { TestBed, type RunningNode } from "./test-bed.ts";
 import { until } from "./until.ts";
@@ -10,6 +11,8 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 async function unread(node: RunningNode): Promise<number> {
+	// During a flood the node reads less the more processor time it uses, so frequent requests would nearly stop the log from growing.
+	await sleep(1_000);
 	const metrics = await (await fetch(`${node.url}/metrics`)).text();
 	return Number(/^gimps_node_log_lines_dropped_total\{.*reason="unread".*\} (\d+)$/m.exec(metrics)?.[1]);
 }
