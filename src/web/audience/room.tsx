@@ -60,7 +60,9 @@ export function Room({ url, isClass }: { readonly url: string; readonly isClass:
 					<p class="caption">
 						{`${network.nameOf(leader!.biggest_prime_sender)} found `}
 						<Mersenne exponent={largest} />
-						{`. In ${reached.year}: ${reached.story}`}
+						{reached.exponent === largest
+							? `. In ${reached.year}: ${reached.story}`
+							: `, which is larger than the record of ${reached.year}.`}
 					</p>
 				)}
 				<p>
