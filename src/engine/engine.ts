@@ -12,7 +12,7 @@ import type { KernelChoice } from "./limits.ts";
  * (except for verifyProof()) is saved, and repeating the request resumes it.
  */
 export interface Engine {
-	/** The maximum number of compute processes. Each works on one request, or on several small tests; the others wait. With 0, no work ever runs. */
+	/** The maximum number of compute processes. Each works on one request, or on several small tests; further requests wait. With 0, no work ever runs. */
 	readonly parallel: number;
 	/** Tests one prime exponent, which must be at least 3. By default, a number is reported as prime only after a second run has confirmed it. */
 	test(exponent: number, options?: TestOptions): Promise<TestResult>;
@@ -165,7 +165,7 @@ export interface ResidueResult extends History {
 	readonly exponent: number;
 	readonly prime: boolean;
 	readonly kind: TestKind;
-	/** Low 64 bits of the final residue as 16 upper-case hex digits. For LL it is 0 if the number is prime. For PRP it is 3^(2^p - 2), which is then 1. */
+	/** Low 64 bits of the final residue as 16 upper-case hex digits. For a prime, the LL residue is 0, and the PRP residue 3^(2^p - 2) is 1. */
 	readonly res64: string;
 	/** PRP only: low 2048 bits of the final residue as 512 upper-case hex digits. */
 	readonly res2048?: string;

@@ -32,7 +32,7 @@ export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 
 const OTHER_KEY = "another network key";
 const PEER_HAS_NO_KEY = "no network key there";
-/** The connection ended during the handshake. This is no evidence of a wrong key: the other node may have stopped. */
+/** The connection ended during the handshake. This does not mean that the key is wrong: the other node may have stopped. */
 const HUNG_UP = "hung up in the handshake";
 export const ONLY_PEER_HAS_KEY = "the peer has a network key, this node has none";
 /** Reasons that mean that the two nodes do not belong to the same network. */

@@ -15,7 +15,7 @@ interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck">, Pick<R
 }
 
 interface Claim {
-	/** Of all messages with this exponent, the one whose originator would be credited. */
+	/** The message with this exponent whose originator would be credited. */
 	readonly message: Prime;
 	/** The message that arrived first. Its sender may be penalised if the claim is false. */
 	readonly first: Prime;

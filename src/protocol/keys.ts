@@ -28,7 +28,7 @@ export class Keys {
 
 	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
-		// Who is credited with a prime: a signed PRIME beats an unsigned one, then more evidence from the search wins, and then the lower id.
+		// The order of credit for a prime: a signed PRIME beats an unsigned one, then more evidence from the search wins, and then the lower id.
 		const scoreOf = (message: PrimeMessage): number => (isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0);
 		this.#emit = emit;
 		this.rules = {

@@ -73,6 +73,7 @@ export class Transform {
 		if (residues.length !== exponents.length || residues.some((words) => words.length !== shape.length)) {
 			throw new RangeError("the words do not fit this transform");
 		}
+		// loadGroup() works on the matrix that the field "main" points to.
 		this.#kernel.setField("main", this.#layout[matrix]);
 		for (let group = 0; group < shape.groups; group++) {
 			this.#copyGroup(this.#layout[matrix], group, residues, "in");
@@ -134,7 +135,7 @@ export class Transform {
 		const count = result.length;
 		const tables = this.#polynomials.get(count) ?? polynomialTables(count);
 		this.#polynomials.set(count, tables);
-		// Fills the POLYNOMIAL record, from which the kernel reads its task.
+		// Describes the task for the kernel, as POLYNOMIAL specifies: 1 and the inverse FFT's scale, then three slots and a mirror index for each coefficient.
 		new Float64Array(this.#buffer, polynomial, 2).set([1, 1 / count]);
 		new Float64Array(this.#buffer, polynomialRoots, tables.roots.length).set(tables.roots);
 		const entries = new Int32Array(this.#buffer, polynomial + POLYNOMIAL.entries, 4 * count);

@@ -72,7 +72,7 @@ export class ObservedNode implements NodeView {
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
-		// Of all the nodes that it has met, a correct node lists as peers those from which it has recently received a message. `heard` is the time of the last.
+		// A correct node lists as peers the nodes from which it has recently received a message. `heard` is the time of the last message.
 		const peers = new Map<number, number>();
 		for (const { peer, heard } of acquaintances)
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);

@@ -7,7 +7,7 @@ const MAX_BACKOFF_MS = 300_000;
 /** The interval with enough links. A search also renews the node's announcement, which the DHT forgets after twice this time. */
 const REFRESH_INTERVAL_MS = 600_000;
 
-/** searches: how many searches the node has made since it has had too few links; null if it has enough. */
+/** searches: how many searches the DHT has answered while the node had too few links; null if it has enough links. */
 export function pauseAfterSearch(didDhtAnswer: boolean, searches: number | null, random: () => number): number {
 	// The jitter keeps nodes from searching in step.
 	const jitter = 0.75 + random() / 4;

@@ -104,7 +104,7 @@ export class Knowledge {
 		return [...wrongKeys].sort((a, b) => a - b);
 	}
 
-	/** From now on the key's factors do not count. */
+	/** From now on the key's factors do not count. If the key is trusted, call setTrusted(key, false) first. */
 	reject(key: number): void {
 		this.#rejected.add(key);
 		for (const exponent of this.table.exponentsOf(key)) if (this.states.state(exponent) === FACTORED) this.#update(exponent);

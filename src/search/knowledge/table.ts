@@ -49,7 +49,7 @@ export class RecordTable {
 		const ofKey = rows.filter((row) => this.#rows[row + KEY] === key && this.#rows[row + KIND] === kind);
 		const same = ofKey.find((row) => this.#rows[row + HIGH] === high && this.#rows[row + LOW] === low);
 		if (same !== undefined) {
-			// Keep the smaller shift, because 0 marks a residue that comes from a checked proof.
+			// Keep the smaller shift, because 0 marks a PRP residue that comes from a checked proof.
 			this.#rows[same + SHIFT] = Math.min(this.#rows[same + SHIFT]!, shift);
 			return 0;
 		}

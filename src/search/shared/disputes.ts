@@ -77,7 +77,7 @@ export class Disputes {
 		}
 	}
 
-	/** Of the trusted, working keys without a result for the exponent, the one with the highest pseudo-random weight is responsible (rendezvous hashing). */
+	/** The trusted, working key that has no result for the exponent and the highest pseudo-random weight is responsible (rendezvous hashing). */
 	#isResponsible(exponent: number): boolean {
 		const { activeKeys, keyHashOf, knowledge, trust } = this.#dependencies;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));

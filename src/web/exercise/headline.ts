@@ -30,7 +30,7 @@ export function headlineOf({ trace, verdicts, errors }: Result, hint: string): r
 	return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 }
 
-/** Of the last five primes, the one with the median number of messages. Earlier ones are not typical, since the nodes did not know each other yet. */
+/** Returns the prime with the median number of messages among the last five. Earlier ones are not typical, since the nodes did not know each other yet. */
 function typicalSpread(primes: readonly PrimeSpread[]): PrimeSpread | undefined {
 	const sorted = primes.slice(-5).toSorted((a, b) => a.messages - b.messages);
 	return sorted[Math.floor(sorted.length / 2)];

@@ -136,7 +136,7 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	});
 	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : 21, (2.1 * radius) / count));
 	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : PICTURE_HEIGHT;
-	// Changes whenever the layout does, for <Memo>.
+	// For <Memo>: changes whenever the size of the ring or the number of nodes does.
 	const stamp = `${width} ${radius} ${count}`;
 	return { points: new Map(points), nodeRadius, height, stamp, maxNameLength, isNarrow, hasSpokes, isCrowded };
 }
