@@ -74,7 +74,7 @@ test("a node without workers has the results of the others, also after a restart
 });
 
 test("two nodes complete a range together, end by themselves, and have the same batches; the residues are those of other programs", async () => {
-	const club = new Club(await freePorts(2), ["--from", "9000", "--to", "11300", "--exit-when-done"]);
+	const club = new Club(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
 	const [one, two] = [await club.start(0).listening(), club.start(1)];
 	expect(await Promise.all([one.ended, two.ended])).toEqual([
@@ -82,7 +82,7 @@ test("two nodes complete a range together, end by themselves, and have the same 
 		{ code: 0, signal: null },
 	]);
 	for (const node of [one, two]) {
-		await node.logged("range settled", { from: 9_000, to: 11_300 });
+		await node.logged("range settled", { from: 9_000, to: 13_000 });
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
 	expect(names(club.batches(0))).toEqual(names(club.batches(1)));

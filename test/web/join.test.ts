@@ -102,9 +102,13 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		answered.resolve();
 		await page.getByText("Its neighbours:").waitFor();
 		const { page: other } = await open("Emil");
-		await other.getByRole("button", { name: "Start a rumour" }).click();
-		await other.getByRole("heading", { name: "You started a rumour" }).waitFor();
-		await page.getByRole("heading", { name: "told you a rumour" }).waitFor();
+		// The headline is about the latest broadcast, so a prime that is found meanwhile can hide the rumour.
+		await until("both phones show a rumour", async () => {
+			await other.getByRole("button", { name: "Start a rumour" }).click();
+			await other.getByRole("heading", { name: "You started a rumour" }).waitFor({ timeout: 5_000 });
+			await page.getByRole("heading", { name: "told you a rumour" }).waitFor({ timeout: 5_000 });
+			return true;
+		});
 		expect(await seriousFaults(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(PHONE.viewport.width);
 		expect(wrongs).toEqual([]);
