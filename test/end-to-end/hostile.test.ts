@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { isLong } from "../long.ts";
 import { TestBed, type RunningNode } from "./test-bed.ts";
 import { PlainPeer } from "./plain-peer.ts";
 import { HAS_PROC, residentBytes } from "./process-tree.ts";
@@ -12,7 +13,7 @@ const GOOD = 45_001;
 const BAD = 45_002;
 const TRUE_LARGEST = 17;
 const MEMORY_GROWTH_MOST_BYTES = 256 * 1_024 * 1_024;
-const FLOOD_TURNS = 200;
+const FLOOD_TURNS = isLong ? 200 : 50;
 const PINGS_EACH = 250;
 const ATTACK_MOST_MS = 3_000;
 
@@ -90,7 +91,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	},
 	"a flood of PRIMEs": async () => {
 		const peer = await trusted();
-		await flood(peer, 200, () => lines(250, () => say("PRIME", TRUE_LARGEST, 2)));
+		await flood(peer, FLOOD_TURNS, () => lines(250, () => say("PRIME", TRUE_LARGEST, 2)));
 		return readToTheEnd(peer);
 	},
 	"PRIMEs with thousands of forged originators": async () => {
