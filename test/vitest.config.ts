@@ -52,13 +52,13 @@ export default defineConfig({
 		tags: [{ name: "long", description: "rare cases that take long; in npm run test:all" }],
 		coverage: { provider: "v8", include: ["src/**/*.ts"], exclude: ["src/web/**"], reporter: ["text", "html"] },
 		projects: [
-			// Most tests spend much time waiting, so it takes six files at once to keep two processors busy.
-			project("judged", { include: JUDGED }, { at: 0, files: 6, retry: REAL_TIME_RETRIES }),
-			project("live", { include: LIVE, exclude: [...JUDGED, ...MANY_JUDGED, ...TIMED] }, { at: 0, files: 6, retry: REAL_TIME_RETRIES }),
+			// Most tests spend much time waiting, so it takes five files at once to keep two processors busy.
+			project("judged", { include: JUDGED }, { at: 0, files: 5, retry: REAL_TIME_RETRIES }),
+			project("live", { include: LIVE, exclude: [...JUDGED, ...MANY_JUDGED, ...TIMED] }, { at: 0, files: 5, retry: REAL_TIME_RETRIES }),
 			project(
 				"tests",
 				{ include: ["test/**/*.test.ts"], exclude: [...LIVE, ...JUDGED, ...MANY_JUDGED, ...TIMED] },
-				{ at: 0, files: 6, retry: OTHER_RETRIES },
+				{ at: 0, files: 5, retry: OTHER_RETRIES },
 			),
 			project("many judged", { include: MANY_JUDGED }, { at: 1, files: 2, retry: REAL_TIME_RETRIES }),
 			project("timed", { include: TIMED }, { at: 2, files: 1, retry: REAL_TIME_RETRIES }),

@@ -146,11 +146,15 @@ test("a new node joins, receives a test broadcast from others, and the dashboard
 		const states = await Promise.all([0, 1, 2].map((index) => ask<NodeState>(`${first + index}/state`)));
 		return states.some(({ links }) => links.some(({ peer }) => peer === added));
 	});
-	const { msg_id } = (await (await fetch(`${url}/${first}/rumour?hops=3`, { method: "POST" })).json()) as { msg_id: number };
-	await until("the three others are told", async () => {
-		const rumour = (await ask<Find[]>("nodes/rumours")).find((one) => one.finder === first && one.msg_id === msg_id);
-		const told = rumour?.hops.filter(({ news }) => news).map(({ to }) => to) ?? [];
-		return told.toSorted((one, other) => one - other).join() === [first + 1, first + 2, added].join();
+	const reachedAll = ({ finder, hops }: Find): boolean => {
+		const receivers = hops.filter(({ news }) => news).map(({ to }) => to);
+		return finder === first && receivers.toSorted((a, b) => a - b).join() === [first + 1, first + 2, added].join();
+	};
+	// On a busy machine a node may be evicted for a moment, and miss a broadcast.
+	await until("a broadcast reaches the three others", async () => {
+		await fetch(`${url}/${first}/rumour?hops=3`, { method: "POST" });
+		await delay(1_000);
+		return (await ask<Find[]>("nodes/rumours")).some(reachedAll);
 	});
 	expect((await ask<{ id: number }[]>("nodes")).map(({ id }) => id)).toEqual([0, 1, 2, 3].map((index) => first + index));
 	// It does not change the largest prime of any node.

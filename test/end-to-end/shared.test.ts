@@ -54,6 +54,11 @@ class Club {
 	records(index: number): ResultRecord[] {
 		return this.batches(index).flatMap(recordsOf);
 	}
+
+	/** The exponents for which a node has a result. The batches may differ at the end, because a node does not wait for its peer's last double checks. */
+	exponents(index: number): Set<number> {
+		return new Set(this.records(index).map(({ exponent }) => exponent));
+	}
 }
 
 function names(batches: readonly Batch[]): string[] {
@@ -73,7 +78,7 @@ test("a node without workers has the results of the others, also after a restart
 	expect(await watch(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
 });
 
-test("two nodes complete a range together, end by themselves, and have the same batches; the residues are those of other programs", async () => {
+test("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
 	const club = new Club(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
 	const [one, two] = [await club.start(0).listening(), club.start(1)];
@@ -85,7 +90,7 @@ test("two nodes complete a range together, end by themselves, and have the same 
 		await node.logged("range settled", { from: 9_000, to: 13_000 });
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
-	expect(names(club.batches(0))).toEqual(names(club.batches(1)));
+	expect(club.exponents(0)).toEqual(club.exponents(1));
 	const records = club.records(0);
 	const tested = records.filter((record) => record.kind !== "factor");
 	const primes = new Set(tested.filter(({ res64 }) => /^0+$/.test(res64)).map(({ exponent }) => exponent));
@@ -118,7 +123,7 @@ test("a killed node keeps its identity and its published results, and continues"
 		{ code: 0, signal: null },
 		{ code: 0, signal: null },
 	]);
-	expect(names(club.batches(0))).toEqual(names(club.batches(1)));
+	expect(club.exponents(0)).toEqual(club.exponents(1));
 	for (const node of [one, again]) expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 });
 
