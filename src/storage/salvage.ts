@@ -54,8 +54,14 @@ function unlessDamaged<Result>(read: () => Result): Result | undefined {
 
 /** Yields the batches (the table "pages") in the order in which they were written. Uses one query per row, so that it can skip damaged regions. */
 function* readableBatchRows(database: DatabaseSync): Generator<Row> {
-	const readFrom = (id: number): Row | "end" | "damaged" =>
-		unlessDamaged(() => query<Row>(database, "SELECT * FROM pages WHERE id >= ? ORDER BY id LIMIT 1", id)[0] ?? "end") ?? "damaged";
+	const readFrom = (id: number): Row | "end" | "damaged" => {
+		const rows = unlessDamaged(() => query<Row>(database, "SELECT * FROM pages WHERE id >= ? ORDER BY id LIMIT 1", id));
+		if (rows === undefined) return "damaged";
+		const [row] = rows;
+		if (row === undefined) return "end";
+		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id. Continuing from there would never end.
+		return Number(row[0]) >= id ? row : "damaged";
+	};
 	let id = 1;
 	while (id < Number.MAX_SAFE_INTEGER) {
 		const row = readFrom(id);

@@ -70,8 +70,9 @@ const ALL_COLUMNS = `
 
 /** Whether the database is empty, or has all our tables and columns. Users may add their own. */
 export function hasExpectedTables(database: DatabaseSync): boolean {
-	if (versionOf(database) === 0) return isEmpty(database);
-	return attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
+	const version = versionOf(database);
+	if (version === 0) return isEmpty(database);
+	return version > 0 && attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
 }
 
 /** Columns are read by position, not by name, so that their data can be salvaged even if a column's name is damaged. */

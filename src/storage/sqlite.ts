@@ -32,12 +32,13 @@ export function rowByRow<Row>(database: DatabaseSync, sql: string, ...values: re
 }
 
 // SQLite's primary result codes, the lowest byte of errcode: https://sqlite.org/rescode.html
-const ERROR = 1;
 const BUSY = 5;
 /** CORRUPT and NOTADB. */
 const DAMAGED: readonly (number | undefined)[] = [11, 26];
 /** PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses. */
 const REFUSED: readonly (number | undefined)[] = [3, BUSY, 8, 10, 13, 14];
+/** A changed byte in the file's header or in the text that defines a table has no result code of its own, so these are recognised by their messages. */
+const DAMAGED_SCHEMA = /^(unsupported file format|no such table|foreign key mismatch|CHECK constraint failed)/;
 
 export function isBusy(error: unknown): boolean {
 	return codeOf(error) === BUSY;
@@ -53,8 +54,7 @@ export function toStorageError(error: unknown, path: string): StorageError {
 	if (error instanceof StorageError) return error;
 	const code = codeOf(error);
 	const { message } = error as Error;
-	const isOtherFormat = code === ERROR && message.startsWith("unsupported file format");
-	if (DAMAGED.includes(code) || isIntegerOverflow(error) || isOtherFormat)
+	if (DAMAGED.includes(code) || isIntegerOverflow(error) || (code !== undefined && DAMAGED_SCHEMA.test(message)))
 		return new StorageError("damaged", `${path} is damaged: ${message}`);
 	if (REFUSED.includes(code)) return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
 	throw error;

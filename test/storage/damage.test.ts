@@ -111,6 +111,41 @@ describe("a damaged database", () => {
 		await expectNew(filled, 40);
 	});
 
+	it("is moved aside if its version number has become negative", async () => {
+		const filled = await fill();
+		const database = new DatabaseSync(path);
+		database.exec("PRAGMA user_version = -1");
+		database.close();
+		await expectNew(filled, 40);
+	});
+
+	it("is moved aside if its rows are out of order", async () => {
+		const filled = await fill();
+		const database = new DatabaseSync(path);
+		const leaves = database.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path").all();
+		database.close();
+		const [first, , third, fourth] = leaves.map(({ pgoffset }) => Number(pgoffset));
+		const bytes = await readFile(path);
+		for (const target of [third, fourth]) bytes.copy(bytes, target, first, first! + Number(leaves[0]!["pgsize"]));
+		await writeFile(path, bytes);
+		await expectNew(filled, "some");
+	});
+
+	it.each([
+		["NULL REFERENCES journals", "NULL REFERENCES journalx"],
+		["NULL REFERENCES journals (id)", "NULL REFERENCES journals (ix)"],
+		["CHECK (id = 1)", "CHECK (id = 2)"],
+	])("is recognised at the first write if %s has become %s, and moved aside at the next start", async (definition, changed) => {
+		const filled = await fill();
+		const bytes = await readFile(path);
+		bytes.write(changed, bytes.indexOf(definition));
+		await writeFile(path, bytes);
+		const database = await open();
+		await expect(database.write({ lease: leaseOf(1), batches: new JournalMaker().batches(1) })).rejects.toMatchObject({ code: "damaged" });
+		await database.close();
+		await expectNew(filled, 40);
+	});
+
 	it("is moved aside if an index lacks a journal that exists", async () => {
 		const filled = await fill();
 		const database = new DatabaseSync(path);
