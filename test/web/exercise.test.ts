@@ -36,7 +36,6 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	};
 	const write = async (code: string) => {
 		await editor().fill(code);
-		await page.locator("main[aria-busy=true]").waitFor();
 		return ticked();
 	};
 
@@ -85,7 +84,6 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		for (let before = 1; before < 9; before = await ticked()) {
 			await step.focus();
 			await page.keyboard.press("Enter");
-			await page.locator("main[aria-busy=true]").waitFor();
 		}
 		await page.getByRole("heading", { name: "network of 12" }).waitFor();
 		await page.getByRole("link", { name: "100 complete nodes" }).focus();
@@ -98,6 +96,29 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		expect(await write(RIGHT.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'))).toBe(0);
 		expect(await page.getByText("never ends when it gets a PRIME").count()).toBe(1);
 		expect(await write(RIGHT)).toBe(9);
+	});
+
+	test("is busy from an edit until the verdict for that edit, even if an earlier run ends in between", async () => {
+		const typing = await open();
+		await typing.locator("main[aria-busy=false]").waitFor();
+		// Empties the function as soon as the run of the correct one starts. Slower timers make that run end before the next one starts.
+		const rulesKept = await typing.evaluate(`new Promise((resolve) => {
+			const area = document.querySelector("textarea");
+			const type = (code) => area.dispatchEvent(new InputEvent("input", { data: (area.value = code) }));
+			const { setTimeout } = window;
+			const { postMessage } = Worker.prototype;
+			Worker.prototype.postMessage = function (...args) {
+				Worker.prototype.postMessage = postMessage;
+				this.postMessage(...args);
+				window.setTimeout = (callback, ms) => setTimeout(callback, ms > 100 ? 10 * ms : ms);
+				type("export function respond() { return []; }");
+				new MutationObserver(() => resolve(document.querySelectorAll(".rules :checked").length))
+					.observe(document.querySelector("main"), { attributeFilter: ["aria-busy"] });
+			};
+			type(${JSON.stringify(RIGHT)});
+		})`);
+		expect(rulesKept).toBe(0);
+		await typing.context().close();
 	});
 
 	test.each([
@@ -146,7 +167,6 @@ if __name__ == "__main__":
 			await page.getByText("# in line 5").waitFor();
 			for (let held = 0; held < 9; held = await ticked()) {
 				await page.getByRole("button", { name: "Do this step for me" }).first().click();
-				await page.locator("main[aria-busy=true]").waitFor();
 			}
 			await page.getByRole("heading", { name: "network of 12" }).waitFor();
 		});
@@ -170,7 +190,6 @@ if __name__ == "__main__":
 	test("keeps the code when the page is reloaded, and the browser can undo what a button did", async () => {
 		await write(RIGHT);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
-		await page.locator("main[aria-busy=true]").waitFor();
 		expect(await ticked()).toBe(8);
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
@@ -240,7 +259,6 @@ if __name__ == "__main__":
 			await page.getByText("forget each other").waitFor();
 			await page.locator("main[aria-busy=false]:not(.outdated)").waitFor();
 			await page.getByRole("button", { name: "JavaScript" }).click();
-			await page.locator("main[aria-busy=true]").waitFor();
 			expect(await ticked()).toBe(9);
 			expect(contexts.flat()).toEqual([]);
 			await write(`const address = self.location.origin;\n${asks.replace('"/nodes"', "`${address}/nodes`")}\n${RIGHT}`);

@@ -40,30 +40,32 @@ interface ExerciseProps {
 
 /** Runs the code whenever it changes. `result` is from the last run that completed. `failure` is set if the latest one did not load, or hung. */
 function useRun({ code, language }: Attempt, { onResult, onFailure }: ExerciseProps) {
-	const [isBusy, setBusy] = useState(true);
+	/** The version of the code to which `result` or `failure` belongs. */
+	const [shown, setShown] = useState<Attempt | null>(null);
 	const [result, setResult] = useState<Result | null>(null);
 	const [failure, setFailure] = useState<Failure | null>(null);
-	const showTimer = useRef<ReturnType<typeof setTimeout>>(undefined);
+	const latest = useRef<Attempt>({ code, language });
+	latest.current = { code, language };
+	const isLatest = (attempt: Attempt): boolean => attempt.code === latest.current.code && attempt.language === latest.current.language;
 	const runner = useMemo(() => {
 		const show = (outcome: Result | Failure, attempt: Attempt): void => {
-			setBusy(false);
+			if (!isLatest(attempt)) return;
+			setShown(attempt);
 			setFailure(outcome.type === "result" ? null : outcome);
 			if (outcome.type !== "result") return onFailure?.(describeFailure(outcome));
 			setResult(outcome);
 			onResult?.(outcome, attempt);
 		};
 		return new Runner((outcome, attempt) => {
-			showTimer.current = setTimeout(() => show(outcome, attempt), outcome.type === "load-error" ? LOAD_ERROR_DELAY_MS : 0);
+			setTimeout(() => show(outcome, attempt), outcome.type === "load-error" ? LOAD_ERROR_DELAY_MS : 0);
 		});
 	}, []);
 	useEffect(() => () => runner.close(), []);
 	useEffect(() => {
-		setBusy(true);
-		clearTimeout(showTimer.current);
 		const debounceTimer = setTimeout(() => runner.run({ code, language }), DEBOUNCE_MS);
 		return () => clearTimeout(debounceTimer);
 	}, [code, language]);
-	return { isBusy, result, failure };
+	return { isBusy: shown === null || !isLatest(shown), result, failure };
 }
 
 export function Exercise({ intro = DEFAULT_INTRO, nextStep = DEFAULT_NEXT_STEP, ...callbacks }: ExerciseProps) {

@@ -56,8 +56,6 @@ describe.skipIf(noBrowser !== null)("page and judge agree on a function that", (
 
 	async function ticked(language: Language, code: string): Promise<boolean[]> {
 		await page.getByRole("button", { name: language === "js" ? "JavaScript" : "Python" }).click();
-		await page.getByRole("textbox", { name: "respond" }).fill("");
-		await page.locator("main[aria-busy=true]").waitFor();
 		await page.getByRole("textbox", { name: "respond" }).fill(code);
 		await page.locator("main[aria-busy=false]").waitFor();
 		const boxes = await page.getByRole("group", { name: "Rules" }).getByRole("checkbox").all();
