@@ -12,6 +12,11 @@ const answersFile = join(folder, "answers.json");
 /** One worker per physical core, assuming two hardware threads each. A second worker on the same core would gain nothing. */
 const defaultWorkers = Math.max(1, Math.floor(availableParallelism() / 2));
 
+// Like the command `work`, this script continues if the reader of its output has gone, as in `./start | head`.
+process.stdout.on("error", (error) => {
+	if (error.code !== "EPIPE") throw error;
+});
+
 mkdirSync(folder, { recursive: true });
 if (!existsSync(answersFile)) {
 	const reader = createInterface({ input: process.stdin });

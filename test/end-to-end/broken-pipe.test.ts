@@ -1,5 +1,9 @@
 // A command succeeds if the reader of its output ends early, as in `gimps-node status | head`.
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterAll, expect, test } from "vitest";
+import { CLI, ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 
 const bed = new TestBed();
@@ -18,3 +22,21 @@ test.for([["--help"], ["completion"], ["status", "--http", "PORT"], ["test", "61
 		expect(command.stderr).toBe("");
 	},
 );
+
+test("the script `start` of an archive does its work although nobody reads its output", async () => {
+	// ask.js works in the folder above its own, so the test runs a copy.
+	const archive = bed.folder();
+	for (const name of ["bin", "work"]) mkdirSync(join(archive, name));
+	for (const file of ["package.json", "bin/ask.js", "bin/runtime.js"]) copyFileSync(join(ROOT, file), join(archive, file));
+	writeFileSync(join(archive, "bin", "gimps-node.js"), `import ${JSON.stringify(pathToFileURL(CLI).href)};`);
+	writeFileSync(join(archive, "work", "worktodo.txt"), "Test=4423\n");
+	const start = bed.run([], {
+		program: [process.execPath, join(archive, "bin", "ask.js")],
+		env: { GIMPS_NODE_EXIT_WHEN_DONE: "true", GIMPS_NODE_NICE: "0" },
+		tied: false,
+	});
+	start.child.stdout!.destroy();
+	expect(await start.ended, start.stderr).toEqual({ code: 0, signal: null });
+	expect(start.stderr).not.toContain("EPIPE");
+	expect(readFileSync(join(archive, "work", "results.json.txt"), "utf8")).toContain('"status":"P"');
+});
