@@ -1,4 +1,4 @@
-// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. Each contains everything that is needed to run the program:
+// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They need no installation: each contains
 // Node, the packages, the built program, and scripts to start it.
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { installRuntime, npm, pinnedNodes, ROOT, run } from "./runtime.js";
 const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const FOLDER = join(ROOT, "archives");
 const CONTENT = ["bin", "dist", "docs", "README.md", "LICENSE", "package.json", "package-lock.json"];
-/** Node 26 needs this library, which some Linux systems do not have. */
+/** Node 26 needs this library, which some Linux systems do not have. The archive for Linux gets a copy if this machine has one. */
 const LIBATOMIC_PATHS = ["/usr/lib/x86_64-linux-gnu/libatomic.so.1", "/usr/lib64/libatomic.so.1"];
 
 /** Templates of the launcher scripts. SCRIPT stands for the file in bin/ that the launcher runs. */

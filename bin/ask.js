@@ -9,7 +9,7 @@ import { passSignals, ROOT } from "./runtime.js";
 
 const folder = join(ROOT, "work");
 const answersFile = join(folder, "answers.json");
-/** One worker per physical core, assuming two hardware threads each. A second worker on the same core would gain nothing. */
+/** One worker per physical core, assuming two hardware threads each. A second worker on the same core would gain little. */
 const defaultWorkers = Math.max(1, Math.floor(availableParallelism() / 2));
 
 // Like the command `work`, this script continues if the reader of its output has gone, as in `./start | head`.

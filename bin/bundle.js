@@ -1,5 +1,5 @@
 // Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There is a bundle for the command line, with further files for
-// code that only some commands need, and a bundle for each other process and thread. Packages stay in node_modules, except those that every command loads.
+// code that only some commands need, and a bundle for each other process and thread. Packages stay in node_modules, except those in BUNDLED_PACKAGES.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";

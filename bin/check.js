@@ -1,4 +1,4 @@
-// `npm run check`: checks the format, the lint rules and the types of all sources. Changes no file. The exit code is 1 if a check fails.
+// `npm run check`: checks format and lint rules in src, test and bin, and types in src and test. Changes no file. The exit code is 1 if a check fails.
 import { spawnSync } from "node:child_process";
 
 const CHECKS = [

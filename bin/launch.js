@@ -1,5 +1,5 @@
-// The fallback of gimps-node.js if the program is not built or this Node is too old. It finds or fetches a newer Node, and runs the program with it in a
-// child process. Both processes exit together.
+// The fallback of gimps-node.js if the program is not built or this Node is too old. In the first case it prints an error. In the second it finds or fetches
+// a newer Node, and runs the program with it in a child process. Both processes exit together.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fetchNode, findNode, passSignals, ROOT, SetupError } from "./runtime.js";

@@ -1,5 +1,5 @@
 // npm runs this after it has installed the package. On an old Node it fetches a newer one now, because an administrator who installs the program for
-// all users can write to its folder, while the users themselves cannot.
+// all users can write to its folder, while the users themselves usually cannot.
 import { currentNode } from "./runtime.js";
 
 try {

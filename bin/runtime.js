@@ -70,7 +70,8 @@ export function pinnedNodes(name = RUNTIME_PACKAGE) {
 export function fetchNode(report, npmOptions = []) {
 	const candidates = pinnedNodes();
 	const remedy = `install Node ${MIN_NODE_MAJOR} or newer yourself, from https://nodejs.org`;
-	if (candidates.length === 0) throw new SetupError(`npm has no Node for ${process.platform} on ${process.arch}: ${remedy}`);
+	if (candidates.length === 0)
+		throw new SetupError(`this program cannot fetch a Node for ${process.platform} on ${process.arch}: ${remedy}`);
 	// Several processes may do this at the same time, so each fetches into its own folder, and then renames the complete result into place.
 	const folder = writableFolder(remedy);
 	const tempFolder = join(folder, String(process.pid));
@@ -184,7 +185,7 @@ export function npm(node, args) {
 
 /** Runs a command, whose output goes to stderr: stdout is for the program that is started afterwards. Throws SetupError if the command fails. */
 export function run(command, args, label = `${command} ${args.join(" ")}`) {
-	// If npm started this process, its options, such as --global, are in the environment. They must not apply to this npm.
+	// If npm started this process, its options are in the environment. Some of them, such as --global, must not apply to this command.
 	const isNpmOption = (name) => /^npm_config_(global|package|prefix|call|include|omit|save|package_lock.*)$/i.test(name);
 	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !isNpmOption(name)));
 	const result = spawnSync(command, args, { stdio: ["ignore", 2, 2], env });

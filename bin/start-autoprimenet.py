@@ -4,7 +4,7 @@ AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its
 monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates.
 
 The script runs until its standard input closes. A line on standard input also ends it, once SECONDS have passed: gimps-node then restarts it to ask
-for work. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too. With SECONDS = 0 there is one exchange with the server.
+for work. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too. With SECONDS = 0 lines are ignored.
 
 Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet would repeat a request whose answer it has not recorded. It then
 removes AutoPrimeNet's lock files.
@@ -81,7 +81,7 @@ def write_settings():
 
 
 def wrap(owner, name, decorator):
-    """Replaces the function owner.name with decorator(owner.name). The functions below are such decorators."""
+    """Replaces the function owner.name with decorator(owner.name). The functions below, up to track_requests(), are such decorators."""
     setattr(owner, name, decorator(getattr(owner, name)))
 
 

@@ -17,7 +17,7 @@ const BUILT_IN_NODES = 3;
 
 const CLASS_OPTIONS = optionGroup("Class:", {
 	join: { help: "join a class: HOST:PORT of the teacher's machine, which prints this address", read: parse.address },
-	name: { help: "with --join: name shown to the others; default: your user name", read: parse.nodeName },
+	name: { help: "with --join: name shown to the others; default: your user name, or for root the host name", read: parse.nodeName },
 	wait: { help: "with --join: seconds to wait if the teacher's side restarts", fallback: "60", read: parse.integer(0, 3_600) },
 	port: { help: "port at which students join the class", fallback: "7200", read: parse.port },
 	http: CLUSTER_OPTIONS.http,

@@ -22,7 +22,7 @@ import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts"
 
 /** The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do not take them. */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
-/** Enough for the longest line of a student's node (64 KiB), quoted as JSON in a message to the class. */
+/** A line of a student's node has up to 64 KiB, and grows when it is quoted as JSON in a message to the class. */
 const MAX_STUDENT_LINE_BYTES = 262_144;
 
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
@@ -33,7 +33,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 			.example("$0 cluster", "four nodes on the ports 5001 to 5004")
 			.example("$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message")
 			.example(`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language")
-			.example("$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with three links each, four of which search"),
+			.example("$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with about three links each; four nodes search"),
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const config = searchers === null ? parsed : { ...parsed, listeners: Math.max(0, nodes - searchers) };
@@ -53,8 +53,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 });
 
 /**
- * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to each node. command: starts a node of another
- * program; empty if all nodes run gimps-node. openClass: lets students add their nodes (see class.ts).
+ * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to the nodes that run gimps-node. command: starts
+ * a node behind the relay, usually of another program; empty for a cluster without the relay. openClass: lets students add their nodes (see class.ts).
  */
 export async function runCluster(
 	config: ClusterConfig,

@@ -71,7 +71,7 @@ export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly s
 	return command;
 }
 
-/** Returns options as the user has to type them: "--http 8081", or "npm start -- --http 8081" if the program was started by npm. */
+/** Returns options as the user has to type them: "--http 8081", or "npm start -- --http 8081" if the program was started by `npm start`. */
 export function asTyped(options: string): string {
 	return isNpmStart() ? `npm start -- ${options}` : options;
 }

@@ -175,7 +175,7 @@ function formatEntry({ at, by, peer, link, what, text }: Entry): string {
 	return `${paint.dim(`${(at / 1_000).toFixed(3).padStart(7)} s  ${peer} (${link})`)} ${by === "node" ? ">" : "<"} ${cut}`;
 }
 
-/** Abbreviates a message. Returns null if the user should see the JSON, because the message is invalid or has unusual fields. */
+/** Abbreviates a message. Returns null if the user should see the JSON, because the message is invalid or has an unusual type or fields. */
 function abbreviate(text: string): string | null {
 	const read = parseMessage(text);
 	if (read.kind !== "message" || Object.keys(JSON.parse(text) as object).length > BASE_PROTOCOL_FIELDS) return null;

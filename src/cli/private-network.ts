@@ -43,7 +43,7 @@ const ADDRESS_CHECK_INTERVAL_MS = 5_000;
 
 const DHT_OPTIONS = optionGroup("Network:", {
 	port: { help: "first of the four consecutive UDP ports to use", fallback: "49737", read: integer(1, MAX_FIRST_PORT) },
-	host: { help: "IPv4 address at which nodes reach this machine; default: the address of its first network interface", read: parseHost },
+	host: { help: "IPv4 address at which nodes reach this machine; default: one of its network addresses", read: parseHost },
 });
 
 export const dhtCommand = defineCommand(DHT_OPTIONS, {

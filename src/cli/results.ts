@@ -1,5 +1,5 @@
 // The command results: prints the results in a node's database as GIMPS JSON lines. It can be used while the node is running.
-// Results are stored in batches, each signed with the key of the node that published it. By default only its own and trusted keys' are printed.
+// Results are stored in batches, each signed with the key of the node that published it. By default only those of its own key and of trusted keys are printed.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -87,7 +87,7 @@ function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReas
 	};
 }
 
-/** If the user gave neither a port nor an id, and the data folder has only one node, that node is used. */
+/** If there is no id and no --port on the command line, and the data folder has only one node, that node is used. */
 function findDatabaseFolder({ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>, isNodeSpecified: boolean): string {
 	if (existsSync(databasePath(dataDir))) return dataDir;
 	const folder = join(dataDir, `node-${id ?? port}`);

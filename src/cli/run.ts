@@ -26,7 +26,7 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 
 async function runNode(config: NodeConfig): Promise<void> {
 	checkNode(config);
-	// These modules are imported only here, because loading them would delay all other commands.
+	// These modules are imported this late because the help and some other commands load this file too, and would be delayed by them.
 	const respond = config.respond === null ? undefined : await (await import("../daemon/respond-file.ts")).readRespond(config.respond);
 	const [{ startDaemon }, { openLog }] = await Promise.all([import("../daemon/daemon.ts"), import("../daemon/reports/log.ts")]);
 	// A node keeps running if nobody reads its log.
@@ -94,7 +94,7 @@ function remediesFor({ port }: NodeConfig) {
 		visitors: "give another with --visitors",
 		host: "check --host",
 		"http-host": "check --http-host",
-		"data-dir": "give this node another --port, which also gives it its own folder",
+		"data-dir": "give this node another --port (or --id, if it has one), which also gives it its own folder",
 	};
 	if (process.env[IN_CLUSTER_VARIABLE] === undefined) return remedies;
 	const restart = "start the cluster again";

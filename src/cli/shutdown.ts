@@ -18,7 +18,7 @@ const SLOW_EXIT_MS = 3_000;
 
 /** Sets the default reactions to the end of the parent process, the terminal, or the reader of the output. Called once, at the start. */
 export function installProcessHandlers(): void {
-	// If this process has an IPC channel to its parent (the launcher or a cluster), it exits with the parent, even if that was killed.
+	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits with the parent, even if that was killed.
 	if (process.channel !== undefined) {
 		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal would end the process before it has saved its work.
 		process.on("disconnect", () => {

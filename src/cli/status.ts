@@ -16,7 +16,7 @@ import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 const ANSWER_TIMEOUT_MS = 8_000;
 const WATCH_INTERVAL_MS = 2_000;
 
-/** "largest" is the largest known prime, "frontier" the lowest unresolved exponent, and "twice" the share of the node's tests that checked a result. */
+/** "largest" is the node's largest prime, "frontier" the lowest unresolved exponent, and "twice" the share of the node's tests that checked a result. */
 const COLUMNS = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
 /** If the table is wider than the terminal, these columns are left out one by one, in this order. */
 const OPTIONAL_COLUMNS = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];

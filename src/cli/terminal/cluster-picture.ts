@@ -43,7 +43,7 @@ const MAX_NAME_COLUMNS = 12;
 const SILENCE_WARNING_SHARE = 0.6;
 /** In larger clusters the tests of the nodes would take too many lines. */
 const MAX_NODES_WITH_TESTS = 4;
-/** A node that confirms a prime later than this was probably not running before, so the time says nothing about the network. */
+/** A node that confirms a prime later than this probably had a long test or was not running before, so the time says little about the network. */
 const MAX_CONFIRMATION_SECONDS = 600;
 /** Shorter countdowns are not shown, because they would only flicker. */
 const MIN_COUNTDOWN_SECONDS = 5;

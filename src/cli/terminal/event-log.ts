@@ -9,7 +9,7 @@ const MERGE_WINDOW_MS = 3_000;
 const MERGE_LOOKBACK = 12;
 /** The text of the event that two nodes connected, as in "Cole and Gage met". */
 const MET = "met";
-/** These log lines would only repeat what the live view shows elsewhere: primes, the states of the nodes, and which nodes have met. */
+/** These log lines would mostly repeat what the live view shows elsewhere: primes, the states of the nodes, and which nodes have met. */
 const HIDDEN = [
 	"peer-joined",
 	"link-closed",
@@ -26,7 +26,7 @@ export class EventLog {
 	events: LogEvent[] = [];
 	/** The names of the nodes by id, as their log lines report them. */
 	readonly names: Record<number, string> = {};
-	/** Has "5001 5002" if node 5001 opened a link to 5002 and has not evicted it since. */
+	/** Has "5001 5002" if node 5001 has logged a link with 5002 and has not evicted it since. */
 	readonly #links = new Set<string>();
 
 	addRecord(record: LogRecord): void {

@@ -26,7 +26,7 @@ function localTime(): string {
 	return time || new Date().toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
 }
 
-/** Returns a function that reports the one-minute load average. Windows has none, so there it reports how many processors were busy since the last call. */
+/** Returns a function that reports the one-minute load average. Windows has none, so there it reports how many processors were busy since its last sample. */
 function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => number {
 	if (platform !== "win32") return () => loadavg()[0] ?? 0;
 	const sample = (): { idle: number; all: number; count: number } => {

@@ -10,7 +10,7 @@ const STAGE_TWO_STEP = 20;
 
 /** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */
 export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
-	// When a second run confirms a prime, its result has already been sent. AutoPrimeNet divides by the iteration, so it must not be 0.
+	// When a second run confirms a prime, its result has already been written. AutoPrimeNet divides by the iteration, so it must not be 0.
 	if (progress.kind === "TF" || progress.isConfirmation === true || progress.iteration === 0) return;
 	const { exponent, kind, iteration, iterations, msPerIteration, transformLength } = progress;
 	const isStage2 = kind === "P-1 stage 2";

@@ -47,8 +47,8 @@ function parseName(text: string): string {
 }
 
 /**
- * The kinds of work that this program can do and AutoPrimeNet can fetch: GIMPS's number for each, and AutoPrimeNet's name, if it has one.
- * It cannot do kinds such as tests of cofactors, factoring by elliptic curves (ECM), or numbers of 100 million digits.
+ * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and AutoPrimeNet's name, if it has one.
+ * This program cannot do kinds such as tests of cofactors, factoring by elliptic curves (ECM), or numbers of 100 million digits.
  */
 const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 	["4", "Pfactor"],
@@ -66,7 +66,7 @@ function parseWorkPreference(text: string): string {
 	if (WORK_PREFERENCES.has(choice)) return choice;
 	for (const [number, name] of WORK_PREFERENCES) if (name === choice) return number;
 	throw new Error(
-		"must be 150 (first PRP tests), 151 (double checks), 152 (largest exponents), 154 (exponents that need P-1), 4 (P-1 only), or 100 to 102 (Lucas-Lehmer tests); this program cannot do other kinds",
+		"must be 150 (first PRP tests), 151 (double checks), 152 (candidates for a record), 154 (exponents that need P-1), 4 (P-1 only), or 100 to 102 (Lucas-Lehmer tests); this program does not fetch other kinds",
 	);
 }
 
