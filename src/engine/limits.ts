@@ -1,5 +1,5 @@
-// The limits of what the engine accepts, with the reason for each. The commands check their options against them. The engine works on numbers
-// 2^p - 1, whose factors all have the form 2kp + 1. It squares them with a fast Fourier transform of the number's "words".
+// The limits of what the engine accepts. The commands check their options against them. The engine works on numbers 2^p - 1; for an odd prime p,
+// their factors all have the form 2kp + 1. It squares modulo 2^p - 1 with a fast Fourier transform, for which it cuts a number into "words".
 
 /** Exponents of tests must be prime. */
 export { isPrime } from "./integers/primes.ts";
@@ -15,8 +15,8 @@ export const MIN_TRANSFORM_EXPONENT = 600;
 export const MAX_TRANSFORM_EXPONENT = 280_000_000;
 
 /**
- * Exponents up to this one can be tested side by side, one in each SIMD lane. It is the largest with a transform of 16K words. In machine code, eight
- * lanes gain 10 to 25 % up to 8K words and almost nothing from 14K words on; in WebAssembly, four lanes gain 10 % up to 32K words.
+ * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the largest with a transform of 16K words. In machine code, eight
+ * lanes typically gain 10 to 25 % up to 8K words and almost nothing from 14K words on; in WebAssembly, four lanes gain 10 % up to 32K words.
  */
 export const MAX_LANE_EXPONENT = 339_000;
 

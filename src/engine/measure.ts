@@ -8,7 +8,7 @@ import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
 
-/** Exponents of known Mersenne primes, for transforms of 512 to 8 million words. */
+/** Exponents of known Mersenne primes, for transforms from 512 words to about 8 million. */
 export const BENCH_EXPONENTS = [11_213, 44_497, 86_243, 216_091, 1_257_787, 6_972_593, 20_996_011, 57_885_161, 136_279_841] as const;
 
 /** The flags of a compute process after 0 crashes, which enable all features. */
@@ -29,7 +29,7 @@ export async function bench(
 	if (reasons.length > 0) throw new Error(reasons.join("; "));
 }
 
-/** Calls onRow after each transform length. Aborting discards the runs in progress. */
+/** Calls onRow after each run of one kernel with one transform length. Aborting discards the runs in progress. */
 export async function torture(
 	{ signal, ...common }: Omit<TortureOrder, "worker"> & { readonly signal: AbortSignal },
 	onRow: (row: TortureRow) => void,

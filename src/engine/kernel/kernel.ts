@@ -10,7 +10,7 @@
 //   R, CL       the numbers of rows and columns of the matrix of complex vectors
 //   W, group    The column pass works on a group of W neighbouring columns at a time.
 //   T, band     The rows form T bands of successive rows. The first stage of the FFT is a DFT of T points, one from each band.
-//   F, chunk    An optional second stage of odd radix F divides each band into F chunks; without it F = 1. The later stages have radix 4.
+//   F, chunk    An optional second stage of odd radix F divides each band into F chunks; without it F = 1. Later stages have radix 4, or L across the lanes.
 //   node, zeta  A node is the input of a sub-FFT: a polynomial modulo y^n - zeta. A stage of radix k splits each node into k smaller ones.
 //   twiddles    the factors w, w^2 ... w^(k - 1) by which that stage multiplies the parts of a node, where w^k = zeta
 //   mirror      The mirror of a point, node or row is the one with the conjugate zeta. The two must be squared together, because the words are real.
@@ -157,10 +157,10 @@ export const POLYNOMIAL = { one: 0, scale: 8, entries: 16, first: 0, second: 4, 
 /** A product of polynomials takes this many calls of convolve(), because a call cannot be interrupted. */
 export const CONVOLVE_PARTS = 16;
 
-/** convolve() works on pieces of about this size, so that they can stay in the L2 cache. */
+/** convolve() tries to keep the pieces on which it works within this size, so that they can stay in the L2 cache. */
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 
-/** Offsets of the two counters of the threads' barrier, and of the counter of work items. Each has a cache line of its own. */
+/** Offsets of the two counters of the threads' barrier, and of the counter of work items. They are 64 bytes apart, a cache line on most processors. */
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**

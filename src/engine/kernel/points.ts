@@ -1,7 +1,7 @@
 // The radices with which a transform can begin, and the order in which these stages leave their results. The kernel generator and the host's tables
-// must agree on both. The first stage of the FFT is a DFT of T points. A stage of odd radix F may follow; the later stages have radix 4.
+// must agree on both. The first stage of the FFT is a DFT of T points. A stage of odd radix F may follow; later stages have radix 4, or work across the lanes.
 
-/** The values of T that all kernels support. */
+/** The values of T that all squaring kernels support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 
 /** Further values of T, for the kernel that squares a single residue with AVX-512, which has 32 vector registers. */

@@ -167,7 +167,7 @@ export class Emitter {
 		return this.#constants.indexOf(value);
 	}
 
-	/** Loads each constant that `emit` uses only once, before the code that it emits. */
+	/** Calls `emit`, and moves the loads of its constant() calls in front of the code that it emits, with one load for each value. */
 	withHoistedConstants(emit: () => void): void {
 		this.#hoisted = { items: [], names: new Map() };
 		const { items } = this.#capture(emit);

@@ -14,7 +14,7 @@ import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
 /** Processing this many independent vectors together was the fastest. The list of candidates must be padded to a multiple of 64 (8 vectors of 8 lanes). */
 const VECTORS = 8;
-/** The operations of these vectors are interleaved, and each starts this many operations after the previous one. This distance was the fastest. */
+/** Where the operations of these vectors are interleaved, each vector starts this many operations after the previous one. This distance was the fastest. */
 const INTERLEAVE_LAG = 6;
 /** The first approximation of 1 / q is q, which is correct in 3 bits. Each step of Newton's method doubles the number of correct bits. */
 const INITIAL_BITS = 3;
@@ -135,7 +135,7 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 	const zero = e.constant(0);
 	/** Adding this number rounds a double to a multiple of W^power. */
 	const rounding = (power: number): Vector => e.constant(ROUNDING * 2 ** (bits * power));
-	/** The results of splitInHalves(), so that no number is split twice. */
+	/** The results of splitInHalves(), which later products reuse. */
 	const halves = new Map<Vector, [Vector, Vector]>();
 	const splitInHalves = (value: Vector): [Vector, Vector] => {
 		const large = e.mul(value, e.constant(DEKKER_SPLITTER));
@@ -163,7 +163,7 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 		const [product, rest] = exactProduct(a, b);
 		return e.sub(e.sub(c, rest), product);
 	};
-	/** Splits a * b into high + low, where high is the nearest multiple of W^power. So `low` is the product modulo W^power. `minusHigh` is -high. */
+	/** Splits a * b into high + low, where high is a * b rounded to a multiple of W^power. So `low` is the product modulo W^power. `minusHigh` is -high. */
 	const splitProduct = (a: Vector, b: Vector, power: number): { minusHigh: Vector; low: Vector } => {
 		const minusHigh = e.sub(rounding(power), e.addProduct(rounding(power), a, b));
 		return { minusHigh, low: addExactly(minusHigh, a, b) };

@@ -38,7 +38,7 @@ const MAX_SPINS = 20_000;
 /** The round-off error of all words is measured once in this many iterations, beginning with the first, and whenever the words are tripled. */
 const ITERATIONS_PER_CHECK = 256;
 
-/** Each thread takes about this many batches of row pairs in an iteration. The smaller they are, the less time a thread waits for the last one. */
+/** Each thread takes about this many batches of row pairs in an iteration, if there are enough pairs. Small batches shorten the wait for the last one. */
 const BATCHES_PER_THREAD = 16;
 
 /** Emits iterate() for one thread, and iterateTogether() for several. */

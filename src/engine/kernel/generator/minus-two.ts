@@ -1,10 +1,10 @@
 // Emits the "- 2" of a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1. The residue is stored rotated left by `shift` bits, and each squaring doubles the
-// shift. So the 2 is a different bit each time: b = shift + 1 modulo p. The residue is cut into N words, and bit b lies in word j = floor(b N / p), at
+// shift. The bit with the value 2 is then b = shift + 1 modulo p. The residue is cut into N words, and bit b lies in word j = floor(b N / p), at
 // position floor(b - j p / N). Each word is stored multiplied by a weight (carry.ts).
 //
-// That word cannot simply be changed in memory, because it exists only in registers, between the last inverse stage of the FFT and the first forward
-// one (turn.ts). The data is a matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is linear, the DFT of the
-// change is added to its T inputs instead. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
+// That word cannot simply be changed in memory, because it exists only as an intermediate result, between the last inverse stage of the FFT and the first
+// forward one (turn.ts). The data is a matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is linear, the DFT of
+// the change is added to its T inputs instead. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
 import { carrySteps, loadCarryConstants } from "./carry.ts";
 import { add, mapParts, mul } from "./complex.ts";

@@ -9,8 +9,8 @@
 // has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the mirror points of row j are in the
 // second half of another row, which entry j of the POLYNOMIAL record names.
 //
-// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a matrix whose rows come in pairs that contain each other's
-// mirror points: g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are not defined here.
+// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a matrix. Apart from the special rows, its rows form pairs that
+// contain each other's mirror points: g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are not defined here.
 import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
 import { oddStageCall } from "./column-pass.ts";
 import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";

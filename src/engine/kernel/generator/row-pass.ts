@@ -2,7 +2,7 @@
 // remains is a separate FFT for each row. To square a point, the kernel also needs its mirror point, which has the conjugate root (point-product.ts). The
 // mirror points of a row are usually in one other row, in reverse order. So for each pair of a row and its mirror row, the emitted code does this:
 //
-//   forwardRow() for both   the stage across the lanes of the vectors (lane-mixing.ts), and all radix-4 stages except the last
+//   forwardRow() for both   the stage across the lanes (lane-mixing.ts) unless they hold separate residues, and all radix-4 stages except the last
 //   rowProduct()            the last stage, the squares (or the products with the multiplier), and the first inverse stage
 //   inverseRow() for both   the other inverse stages
 //
@@ -123,7 +123,7 @@ function emitRowSubtraction(e: Emitter): void {
 
 function emitWholeRows(e: Emitter): void {
 	const forwardRow = (name: string, mixLanes: string): string => `
-/** Mixes the lanes of row r and does its first \`stages\` radix-4 stages. */
+/** Mixes the lanes of row r, unless they hold separate residues, and does its first \`stages\` radix-4 stages. */
 function ${name}(p: usize, r: i32, stages: i32, nextRow: usize): void {
 	${e.independentLanes ? "" : `${mixLanes}(p, g_columns, laneRootsOf(r), nextRow);`}
 	if (stages > 0) forwardNode(p, 0, stages, g_columns, rowTwiddlesOf(r));
@@ -163,7 +163,7 @@ function inverseNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles
 }
 ${forwardRow("forwardRow", "mixLanes")}
 ${forwardMirrorName(e) === "forwardRow" ? "" : forwardRow("forwardMirrorRow", "mixLanesMirrored")}
-/** The inverse of forwardRow(), times 4 for each stage and times L. */
+/** The inverse of forwardRow(), times 4 for each stage, and times L if it unmixes the lanes. */
 function inverseRow(p: usize, r: i32, stages: i32, mirrored: i32, nextRow: usize): void {
 	if (stages > 0) inverseNode(p, 0, stages, g_columns, rowTwiddlesOf(r));
 	${e.independentLanes ? "" : unmixLanes}
@@ -184,7 +184,7 @@ function rowProduct(operation: i32, p: usize, m: usize, p2: usize, m2: usize, no
 	if (${IS_SQUARING}) rowSquare(p, m, 0, 0, nodes, roots, rowTwiddles);
 	else rowMultiply(p, m, p2, m2, nodes, roots, rowTwiddles);
 }
-/** Processes pair i, and meanwhile prefetches this thread's next pair. */
+/** Processes pair i. Machine code for a single residue meanwhile prefetches this thread's next pair. */
 function processPair(i: i32, nextPair: i32, operation: i32): void {
 	const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 	const stages = g_rowStages - 1;

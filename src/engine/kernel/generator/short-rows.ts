@@ -4,8 +4,8 @@
 //   mix the lanes (the FFT stage across a vector) -> one or two radix-4 stages -> square each point -> inverse stages -> unmix the lanes
 //
 // Squaring a point needs its mirror point, the one with the conjugate root. Rows come in pairs that contain each other's mirror points; only row 0 and at
-// most one other "special" row contain their own. A node is four successive vectors, its leaves. With AVX-512, a pair of rows of 4 vectors stays in
-// registers throughout. Rows of 16 call functions for their stages, because the code must fit the processor's cache of decoded instructions.
+// most one other "special" row contain their own. A node is four successive vectors, its leaves. With AVX-512, a pair of rows of 4 vectors stays mostly
+// in registers. Rows of 16 call functions for their stages, because the code must fit the processor's cache of decoded instructions.
 //
 // In the emitted AssemblyScript, r is the index of a row, p its address, and m that of its mirror row. g_pairs lists the pairs, as two i32 each. All
 // g_ variables are described in FIELDS (../kernel.ts).
@@ -145,8 +145,8 @@ function emitOuterStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the inner stage, the squares and the inverse stage for row 0 of 16. The mirror points of its lane 0 follow another pattern than those of the other
- * lanes, and are found through the table specialMirrors. So all points are first computed into the buffer `points`, and squared in a second loop.
+ * Emits the inner stage, the squares and the inverse stage for row 0, if it has 16 vectors. The mirror points of its lane 0 follow a different pattern from
+ * those of the other lanes, and are found through the table specialMirrors. So a first loop computes all points into `points`, and a second squares them.
  */
 function emitFirstRow(e: Emitter): void {
 	e.block("function squareFirstRow(p: usize, points: usize, rowTwiddles: usize): void", () => {

@@ -1,6 +1,6 @@
 // Emits the "turn": the part of the column pass (column-pass.ts) where one squaring's inverse FFT ends and the next one's forward FFT begins. The data is a
 // matrix of complex vectors (../kernel.ts), whose rows form T bands. The outermost stage of the FFT is a DFT of T points, one from each band. So the
-// emitted AssemblyScript does this, in registers:
+// emitted AssemblyScript does this, as far as possible in registers:
 //
 //   for each row of a band, for each column:
 //     load T complex vectors, one from each band, and do the inverse DFT     now the real parts are the even words, the imaginary parts the odd ones
@@ -32,7 +32,7 @@ interface Turn {
 	readonly mode: keyof typeof MODES;
 	/** Whether it measures the round-off error of all words, and can multiply them by 3. Otherwise it measures at most the even words of band 0. */
 	readonly checkAll: boolean;
-	/** Whether it reads complete weights from a table, as short transforms do, instead of multiplying a row's and a column's factor. */
+	/** Whether it reads complete weights from a table, as some short transforms do, instead of multiplying a row's and a column's factor. */
 	readonly isTabled: boolean;
 }
 
@@ -115,7 +115,7 @@ function emitTurn(e: Emitter, turn: Turn): void {
 
 /** Emits the body of these loops, for T complex vectors. */
 function emitColumn(e: Emitter, { mode, checkAll, isTabled }: Turn, { constants, roundOff, factor, carries, addresses }: Column): void {
-	// With AVX-512, long transforms work on groups of NARROW_GROUP_COLUMNS columns, so this prefetches the next group.
+	// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so this prefetches the next group.
 	if (mode === "turn" && !e.independentLanes && !isTabled)
 		for (const address of addresses) e.prefetch(address, NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
 	const loadWeights = isTabled ? tabledWeights(e) : factoredWeights(e);

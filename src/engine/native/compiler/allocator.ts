@@ -61,7 +61,7 @@ export function storageFor({ vectors, constantMasks }: FunctionUsage, pinned: nu
 
 const COMMUTATIVE: ReadonlySet<Operation> = new Set<Operation>(["add", "mul", "max", "and", "addIntegers", "minIntegers"]);
 
-/** When choosing what to spill, the next use of a value that is still in memory counts as this much further away. Without it, code for AVX2 is 2 % longer. */
+/** When choosing what to spill, the distance to a value's next use is multiplied by this if it is still in memory. Without that, code for AVX2 is 2 % longer. */
 const IN_MEMORY_FACTOR = 1.5;
 
 /** Removes the oldest entry from a full cache of registers, and returns its register. */
@@ -140,7 +140,7 @@ class Allocator {
 		}
 	}
 
-	/** Records where the value is, so that it can be loaded when it is used. It is loaded now if it has a home, or if the memory may change before then. */
+	/** Delays the load until the value is used. It is loaded now if it has a home, or if its address or the memory may change before its last use. */
 	#delayLoad(step: Extract<Step, { kind: "load" }>): void {
 		const { target } = step;
 		const location = locationOf(step);

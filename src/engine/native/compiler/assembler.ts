@@ -103,7 +103,7 @@ export const AVX512: VectorSet = {
 	xcr0Bits: 0b1110_0110,
 };
 
-/** The instructions for the vector operations (../../kernel/description.ts). Some of those that move lanes need a constant that selects the lanes. */
+/** The instructions for most vector operations (../../kernel/description.ts). Some of those that move lanes need a constant that selects the lanes. */
 const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector?: number]>> = {
 	add: ["vaddpd"],
 	sub: ["vsubpd"],
@@ -269,7 +269,7 @@ export class Assembler {
 		this.emit(Code.VEX_Vbroadcastf128_ymm_m128, [this.#register(target), memory]);
 	}
 
-	/** Loads one byte into mask register 1 to 7. All measurements of kernels were made with this longer encoding, so it is kept. */
+	/** Loads one byte into mask register 1 to 7. It keeps the longer, 3-byte VEX prefix, because the kernels were measured with that encoding. */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;
 		this.emit(Code.VEX_Kmovb_kr_km8, [Register.K0 + mask, memory]);

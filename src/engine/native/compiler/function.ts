@@ -192,7 +192,7 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.jumpIf(wanted ? operator : NEGATED[operator], label);
 	}
 
-	/** Emits an assignment. If the variable has a register, a sum or a loaded byte goes there directly. */
+	/** Emits an assignment. If the variable has a register, a simple sum or a loaded byte goes there directly. */
 	set({ name, parts: [value] }: Extract<Step, { kind: "set" }>): void {
 		const location = this.#locationOf(name);
 		if (typeof location !== "number") this.#asm.store(location, this.#toRegister(value));

@@ -12,7 +12,7 @@ const MAX_INLINED_STATEMENTS = 16;
 /** What the parameters and variables of an inlined function are replaced by. */
 type Substitutions = ReadonlyMap<string, Expression>;
 
-/** Returns the functions of the module after inlining, without those that are no longer called. */
+/** Returns the functions of the module after inlining. A function is dropped if it is not exported and all calls to it were inlined. */
 export function inlineShortFunctions({ functions, globals }: Module): FunctionNode[] {
 	const pending = new Map(functions.map((node) => [node.name, node]));
 	const processed = new Map<string, FunctionNode>();
