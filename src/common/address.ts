@@ -97,7 +97,7 @@ export function isName(host: string): boolean {
 	return !isIpv6(host) && !/^\d+\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/** What limits count as one machine: the host itself, or for a public IPv6 address its /64 network, since one customer can use all addresses of a /64. */
+/** What limits count as one machine: the host, or for IPv6 (unless unique-local or link-local) its /64, since one customer can use a whole /64. */
 export function sourceOf(host: string): string {
 	if (!isIpv6(host) || PRIVATE_IPV6.test(host) || isLinkLocal(host)) return host;
 	const unscoped = host.split("%", 1)[0]!;
@@ -107,7 +107,7 @@ export function sourceOf(host: string): string {
 	return `${[...head, ...zeros, ...tail].slice(0, 4).join(":")}::/64`;
 }
 
-/** Returns the network that probably belongs to one owner: the /24 of an IPv4 address, the /48 of a public IPv6 address, and otherwise the host itself. */
+/** Returns the network that probably belongs to one owner: the /24 of an IPv4 address, a /48 where sourceOf() gives a /64, or else the host itself. */
 export function networkOf(host: string): string {
 	if (!isIpv6(host)) return isName(host) ? host : host.replace(/\d+$/, "0/24");
 	const source = sourceOf(host);

@@ -6,9 +6,9 @@ export interface ConnectionInfo {
 	readonly direction: "dialled" | "accepted";
 	/** HOST:PORT, as dialled or as the remote socket reports it. Over the DHT (distributed hash table): udp:HOST:PORT. */
 	readonly address: string;
-	/** The remote IP address without the port. Limits, penalties and bans apply to it. */
+	/** The remote IP address without the port. Limits and bans are based on it, and usually penalties too. */
 	readonly host: string;
-	/** The channel binding: a secret that only the two ends of an encrypted connection can derive, in base64url. Proofs of identity include it. */
+	/** The channel binding: a value that is unique to an encrypted connection and the same at both ends, in base64url. Proofs of identity include it. */
 	readonly binding?: string | undefined;
 	/** Only over the DHT: the other end's Ed25519 key in base64url, which the connection itself has proved. */
 	readonly swarmKey?: string | undefined;

@@ -1,4 +1,4 @@
-// Default names of nodes: people who found Mersenne primes or made that possible.
+// Default names of nodes: people from the history of Mersenne numbers.
 
 const NAMES = (
 	"Euclid Mersenne Fermat Euler Lucas Lehmer Pervushin Powers Cole Robinson Riesel Hurwitz " +

@@ -6,7 +6,7 @@
 export const HOST_PENALTIES = {
 	"line-too-long": 50, // No correct program sends a line this long.
 	"invalid-utf8": 50, // JSON is always valid UTF-8.
-	"too-deep": 50, // No message is nested this deeply, so this is meant to exhaust the parser.
+	"too-deep": 50, // No message is nested this deeply, so this is probably meant to exhaust the parser.
 	"not-json": 20, // The program is broken or speaks another protocol; a few lines are tolerated.
 	"not-an-object": 20, // The same as not-json.
 	"bad-proof": 20, // The signature by which the peer should prove its key (its PROOF message) is invalid.

@@ -33,7 +33,7 @@ const visitors = { help: "port of a page that lets browsers on your network join
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
-/** The options of both commands. A cluster passes them on to its gimps-node processes, except --config. */
+/** The options of both commands. A cluster passes them on to its gimps-node processes, with a few exceptions such as --config and --workers. */
 export const SHARED_OPTIONS = {
 	workers: { help: "compute processes; all: one per core; 0: the node does not search", fallback: "1", read: parse.workerCount(0) },
 	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },
@@ -57,13 +57,13 @@ export const SHARED_OPTIONS = {
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
 	"prove-above": { help: "shared search: make a proof of PRP tests above this many seconds", fallback: "60", read: parse.integer(0, 1e9) },
-	"proof-disk": { help: "maximum disk space for proofs, in GiB", fallback: "10", read: parse.gib },
+	"proof-disk": { help: "GiB of disk for stored proofs, and as much for each proof being made", fallback: "10", read: parse.gib },
 	"double-check": {
 		help: "share of results that all nodes together test again, from 0 to 1",
 		fallback: String(DOUBLE_CHECK_SHARE),
 		read: parse.share,
 	},
-	"exit-when-done": flagOption("exit when every exponent up to --to has a result and the peers have received it"),
+	"exit-when-done": flagOption("exit when every exponent up to --to has a result, after up to a minute for peers to fetch the results"),
 	"generate-every": {
 		help: `seconds between two searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
 		// parse.seconds() refuses 0, which here means that the next search starts at once.
@@ -100,7 +100,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	quiet: flagOption("with --join: save traffic by opening few connections and accepting none"),
 	relay: { help: "with --join: relay messages between nodes that cannot reach each other directly", isFlag: true, read: parse.flag },
 	links: { help: "how many peers to connect to; other peers can connect as well", fallback: String(DIALLED_LINKS), read: linkCount },
-	name: { help: "display name; default: a mathematician's name, or with --join this computer's name", read: parse.nodeName },
+	name: { help: "display name; default: a name such as Euler, or with --join this computer's name", read: parse.nodeName },
 	id: { help: "without --join: number that identifies the node; default: its port", read: parse.integer(0, Number.MAX_SAFE_INTEGER) },
 	respond: {
 		help: "TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program",

@@ -142,7 +142,7 @@ export function networkKey(file: string): NetworkKey {
 	return key;
 }
 
-/** Reads a text file in the encodings that editors commonly use: UTF-8, or on Windows UTF-16 or Windows-1252, with or without a byte-order mark. */
+/** Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a byte-order mark, or else Windows-1252. */
 export function readTextFile(file: string): string {
 	const bytes = readFileSync(file);
 	try {

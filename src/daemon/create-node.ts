@@ -83,7 +83,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
 	});
 
-	// Network: the transport owns the connections. Each event on a connection ("link") becomes an input of the core.
+	// Network: the transport owns the connections. Most events on a connection ("link") become inputs of the core.
 	const limits = {
 		linkLimit: config["max-links"],
 		lineLimitBytes: config["max-line-kib"] * 1_024,
@@ -139,7 +139,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed,
 		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
-	// In a cluster, one process runs the short tests of announced primes for all nodes.
+	// In a cluster, one process can run the short tests of announced primes for all nodes.
 	const sharedChecks = new SharedChecks(checkEngine);
 	const tests = new EngineAdapter({
 		config,
@@ -202,7 +202,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	return { core, driver, clock, transport, conditioner, engines, tests, sharedChecks, database, lists, recorder, workDone };
 }
 
-/** The folder for everything that belongs to this node alone. */
+/** The folder for this node's own files, such as its key and its database. */
 export function nodeFolder(config: NodeConfig): string {
 	return join(config["data-dir"], `node-${config.id ?? config.port}`);
 }

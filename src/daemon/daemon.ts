@@ -24,7 +24,7 @@ import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
 
-/** How often running tests are saved, and so roughly how much work a power cut costs. */
+/** How often running tests are normally saved, and so roughly how much work a power cut costs. */
 const SAVE_INTERVAL_SECONDS = 25;
 const MAINTENANCE_INTERVAL_MS = 60_000;
 /** The search must stay finished for this long before we report it, because a last result of another node may still be on its way. */
@@ -86,7 +86,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 	if (!isLoopback(config.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });
 
-	// Join the network right away. The search begins with the input "loaded", after the stored results and any imported lists of GIMPS results are read.
+	// Join the network right away. A shared search begins with the input "loaded", after the stored results and any imported GIMPS lists are read.
 	driver.feed({ type: "start", restored: restoreCore(database.restored, key) });
 	transport.join();
 	await node.lists.read();
@@ -98,7 +98,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	sampleSpeed();
 	timers.push(setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(), setInterval(() => maintain(node), MAINTENANCE_INTERVAL_MS).unref());
 	return {
-		/** Resolves when all exponents up to --to are resolved, and the peers have this node's results or have had a minute to fetch them. */
+		/** Resolves when all exponents up to --to are resolved. A shared search then waits up to a minute for its peers (search/shared/termination.ts). */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.shared?.journals.isKeyUnusable === true, 0),
@@ -130,7 +130,7 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 }
 
 function maintain({ core, engines, database, tests, recorder, workDone }: DaemonNode): void {
-	// Delete the save files of tests that will not be continued, because their exponents have been resolved.
+	// Delete, after a grace period, the save files of tests whose exponents have been resolved.
 	for (const engine of engines)
 		engine
 			.removeSupersededSaves((exponent) => core.isResolved(exponent))

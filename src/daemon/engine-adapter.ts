@@ -145,7 +145,7 @@ export class EngineAdapter {
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
 		const queuedSeconds = [...this.#searchTests.keys()].reduce((sum, queued) => sum + searchEngine.estimateSeconds(queued), 0);
-		// An idle search engine would not save anything, because its processes may have exited.
+		// An idle search engine might not save anything, because its processes may have exited.
 		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);

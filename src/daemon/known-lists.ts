@@ -1,6 +1,6 @@
 // Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into known.sqlite, including lists that are imported later:
 // - If the search is shared, their factors are verified and then published in the node's journal, its signed log of results.
-// - The search can ask whether an exponent is listed as composite, and the engine how far others have already looked for factors.
+// - The shared search can ask whether an exponent is listed as composite, and the engine how far others have already looked for factors.
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
@@ -52,7 +52,7 @@ export class KnownLists {
 		}
 	}
 
-	/** Loads the composite exponents if there is a new list. Must be called before the search begins. Never rejects, whatever the file contains. */
+	/** Loads the composite exponents if there is a new list. Call it before the shared search begins. Never rejects, whatever the file contains. */
 	async read(): Promise<void> {
 		try {
 			const { "data-dir": dataDir, from, to } = this.#options.config;

@@ -1,5 +1,5 @@
 // The node's folder of proof files. A proof lets other nodes verify a long primality test in a fraction of its time; they download it in pieces, by its
-// SHA-256 hash. When they take too much space, the oldest proofs are deleted, which does not affect the results. The files are:
+// SHA-256 hash. When the proofs take too much space, the oldest are deleted, which does not affect the results. The files are:
 //   M<exponent>-<power>.new   being written by a test of this node
 //   <hash>.part               being downloaded from a peer
 //   <hash>.proof              complete, and either our own or verified; offered to peers

@@ -1,4 +1,4 @@
-// The messages between a page and the web worker that runs its primality tests (browser/worker.ts).
+// The messages between a node in a browser (src/web/join) and the web worker that runs its primality tests (browser/worker.ts).
 
 export type ToEngine =
 	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */

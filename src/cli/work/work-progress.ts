@@ -14,7 +14,7 @@ const SQUARINGS_PER_B1 = 3.6;
 export type WorkProgress = ReturnType<typeof workProgress>;
 
 export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
-	// A single worker updates its line in place. Several workers, numbered from 1, print separate lines with a prefix.
+	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
 	const displays = Array.from({ length: workers }, (_, i) => progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }));
 	const latestByWorker = new Map<number, FactorProgress>();

@@ -14,7 +14,7 @@ import { SearchRate } from "./search-rate.ts";
 
 /** For each kind of log line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
-/** A host with the wrong network key gets a warning at this interval, because it may be one of the operator's own machines, set up wrongly. */
+/** How often we warn about a host that keeps connecting with the wrong network key. It may be one of the operator's own machines, set up wrongly. */
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
 const MAX_WRONG_KEY_HOSTS = 1_024;
 
@@ -55,7 +55,7 @@ export class EventRecorder {
 				}
 				return;
 			}
-			// The node has accepted a prime.
+			// The node has accepted a prime, or a better claim to have found it.
 			case "record":
 				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
 			case "dropped":

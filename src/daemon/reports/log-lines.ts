@@ -61,7 +61,7 @@ export const LOG_LINES = {
 		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
 		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
 		"respond-reloaded": { sentence: "loaded the new version of its respond function" },
-		reset: { text: "node reset", tone: "gone", sentence: "was reset to its initial state" },
+		reset: { text: "node reset", tone: "gone", sentence: "was reset, but keeps its key and its results" },
 		"link-opened": { isRateLimited: true, sentence: "connected to {peer}[ over the internet ({way})]" },
 		"link-closed": { isRateLimited: true, sentence: "lost its connection to {peer}: {reason}" },
 		"peer-joined": { isRateLimited: true, tone: "peer", sentence: "met {peer}" },
@@ -83,7 +83,7 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			tone: "news",
 			sentence: (fact) =>
-				`ended its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: another node ${fact("why") === "settled" ? "has finished it" : "continues it"}`,
+				`ended its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: ${fact("why") === "settled" ? "the exponent has a result already" : "another node continues it"}`,
 		},
 		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
 		"residue-confirmed": { text: "residue as others have it", tone: "news", sentence: "confirmed the result for 2^{exponent} - 1" },
@@ -124,7 +124,7 @@ export const LOG_LINES = {
 		"search-failed": { sentence: "had an error in its search: {err}" },
 		"check-failed": { sentence: "had an error in a check: {err}" },
 		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
-		"own-journal-forked": { sentence: "stopped using its key, because another node uses it as well" },
+		"own-journal-forked": { sentence: "stopped using its key, which has signed two versions of its journal: another node may be using it" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),
 } satisfies Readonly<Record<NodeEventName | SharedEventName, LogLine>>;

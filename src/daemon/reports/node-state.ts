@@ -1,5 +1,5 @@
 // Connects the HTTP API to a daemon. createView() reads the node's state and counters from its components, and createControl() turns commands such as
-// POST /sleep into inputs of the core. http/contract.ts describes both interfaces and each field.
+// POST /sleep into inputs of the core. http/contract.ts defines both interfaces and their fields.
 // In the core, `node.base` is the base protocol; the search is either `shared` with other nodes or `alone`, and the other of the two is null.
 import type { NodeConfig } from "../../config/options.ts";
 import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
@@ -88,7 +88,7 @@ function linkState(link: PeerLink): LinkState {
 	};
 }
 
-/** The search looks for the next Mersenne exponent above this one; null while it pauses or when it has finished. */
+/** The search looks for the next Mersenne exponent above this one; null while it is not running, as in a pause or after its end. */
 export function searchedAbove({ alone, shared }: Core): number | null {
 	if (alone !== null) return alone.above;
 	const frontier = shared?.isSearching === true ? shared.evidence.knowledge.frontier : null;

@@ -49,7 +49,7 @@ export class PeerHistory {
 	}
 }
 
-/** The list has one item for each error text, with the most recent one last. */
+/** The list has one item for each of the latest error texts, with the most recent one last. */
 function addViolation(violations: Violation[], error: string, timestamp: number): void {
 	const index = violations.findIndex((violation) => violation.error === error);
 	const earlierCount = index < 0 ? 0 : violations.splice(index, 1)[0]!.count;

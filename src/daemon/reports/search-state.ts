@@ -1,5 +1,5 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
-// http/contract.ts describes each field. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
+// http/contract.ts defines the fields. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
 // reserve blocks by announcing a lease. Inside the core a key is represented by a small number; OWN is that of this node.
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
@@ -58,7 +58,7 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 	};
 }
 
-/** A node that searches alone has no leases, and knows no keys except its own. */
+/** A node that searches alone has no leases, and lists no key except its own. */
 function soloState({ core, from, key }: SearchReportOptions): Partial<SearchState> {
 	const searchedUpTo = Math.max(core.alone?.above ?? core.node.base.primes.largest.exponent, from - 1);
 	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
@@ -112,7 +112,7 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 	};
 }
 
-/** `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` describes our own key and the first of those. */
+/** `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` lists ours and those, up to MAX_KEYS. */
 function keyStates(search: SharedSearch): Pick<SearchState, "standing" | "keys"> {
 	const { journals, evidence, scheduler } = search;
 	const publishers = journals.table.all().map(({ number }) => number);

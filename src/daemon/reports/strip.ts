@@ -31,7 +31,7 @@ export function stripBounds({ from, to, frontier, highest }: StripRange): StripB
 	return isLogarithmic ? { scale: "log", bounds: logarithmicBounds(from, end) } : { scale: "linear", bounds: linearBounds(from, end) };
 }
 
-/** `leases` has an entry for each node's reservation: the lowest exponent of each block that it has reserved. */
+/** `leases` has an entry for each reservation that is shown: the lowest exponent of each of its blocks. */
 export function stripState({ scale, bounds }: StripBounds, columns: readonly Column[], leases: readonly (readonly number[])[]): StripState {
 	const leasesByColumn = columns.map(() => new Set<number>());
 	for (const [leaseIndex, blocks] of leases.entries()) for (const block of blocks) leasesByColumn[columnOf(bounds, block)]?.add(leaseIndex);
