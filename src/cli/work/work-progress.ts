@@ -85,7 +85,7 @@ function totalSeconds(assignment: Assignment, testSeconds: number): number {
 /** Estimates the rest of a running assignment: the rest of its current stage, plus the test if that is still to come. */
 function secondsLeft(assignment: Assignment, progress: FactorProgress | undefined, testSeconds: number): number {
 	if (progress?.exponent !== assignment.exponent) return totalSeconds(assignment, testSeconds);
-	const isBeforeTest = assignment.type === "test" && progress.kind !== "LL" && progress.kind !== "PRP";
+	const isBeforeTest = assignment.type === "test" && ["TF", "P-1", "P-1 stage 2"].includes(progress.kind);
 	// Trial factoring before a test is short enough to ignore.
 	if (progress.kind === "TF") return isBeforeTest ? testSeconds : totalSeconds(assignment, testSeconds);
 	return remainingSeconds(progress) + (isBeforeTest ? testSeconds : 0);

@@ -90,6 +90,22 @@ describe("the progress of the workers", () => {
 		expect(allDone).toBe(toGo?.trim());
 	});
 
+	it.each([
+		["P-1", 110],
+		["P-1 stage 2", 110],
+		["PRP", 10],
+		["verify", 10],
+	] as const)("counts the whole test only while it is still to come: %s", (kind, expected) => {
+		const progress = workProgress({ workers: 1, stream: { write: () => true }, now: () => 0 });
+		const running = new Map([[1, { assignment: assigned("PRP=1,2,86243,-1"), number: 1 }]]);
+		progress.track(
+			() => ({ started: 1, running, waiting: [] }),
+			() => 100,
+		);
+		progress.show(1, { ...LL, kind, iteration: LL.iterations - 10_000 });
+		expect(progress.secondsToGo()).toBe(expected);
+	});
+
 	it("has no position if there is only one line", () => {
 		const written: string[] = [];
 		const stream = { isTTY: true, columns: 200, write: (text: string) => written.push(text) };
