@@ -10,7 +10,7 @@ import { hasSave, testsFolder } from "./saves/saves.ts";
 import { ComputeProcess } from "./process/compute-process.ts";
 import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./process/messages.ts";
 
-/** A job fails after this many deaths of its process without progress in between. */
+/** A job fails when its count of deaths (see Job) reaches this number. */
 const MAX_DEATHS = 5;
 /** Short tests are sent to a busy process in advance, so that it does not idle and can run several of them side by side. */
 const MAX_PREFETCHED_JOBS = 20;
@@ -215,7 +215,7 @@ class Pool {
 		job.cancelKill = process?.killIfHung();
 	}
 
-	/** Puts the jobs of a dead process back at the head of the queue. Any of them may have killed it, so they no longer count as short. */
+	/** Rejects the jobs of a dead process, or puts them back at the head of the queue. Any of them may have killed it, so they no longer count as short. */
 	#onEnd(worker: Worker, exitReason: string, isCrash: boolean): void {
 		if (this.#closed) return;
 		const jobs = [...worker.jobs.values()];

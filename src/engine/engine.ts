@@ -9,7 +9,7 @@ import type { KernelChoice } from "./limits.ts";
 
 /**
  * A request rejects with EngineError if this machine cannot do it, and with the signal's reason if it is aborted. With a data folder, aborted work
- * (except for verifyProof()) is saved, and repeating the request resumes it.
+ * (except for verifyProof() and very short trial factoring) is saved, and repeating the request resumes it.
  */
 export interface Engine {
 	/** The maximum number of compute processes. Each works on one request, or on several small tests; further requests wait. With 0, no work ever runs. */
@@ -69,9 +69,9 @@ export interface EngineOptions {
 }
 
 export interface KernelReport {
-	/** The kernels that can be used, the one that is probably fastest first; only "bigint" if there are none. */
+	/** The kernels that can be used, beginning with the user's choice or else the one that is probably fastest; only "bigint" if there are none. */
 	readonly kernels: readonly string[];
-	/** Why each of the other kernels cannot be used. */
+	/** Why other kernels cannot be used. */
 	readonly refused: readonly string[];
 }
 
@@ -83,7 +83,7 @@ export type RunKind = TestKind | "P-1" | "P-1 stage 2" | "verify" | "cert";
 export interface TestProgress {
 	readonly exponent: number;
 	readonly kind: RunKind;
-	/** Squarings done so far, and squarings in total. */
+	/** Squarings done so far, and squarings in total. For the second stage of P-1 and for verifications, these are estimated costs in squarings. */
 	readonly iteration: number;
 	readonly iterations: number;
 	readonly msPerIteration: number;
@@ -129,7 +129,7 @@ export interface TestOptions extends TestRequest, WorkOptions {
 	readonly onOverall?: ((progress: OverallProgress) => void) | undefined;
 }
 
-/** Factoring done elsewhere, which is not repeated: trial factoring up to 2^bits, and P-1 with the bounds b1 and b2. 0 means not done. */
+/** Factoring done elsewhere: trial factoring up to 2^bits, which is not repeated, and P-1, which is repeated if b1 was much too small. 0 means not done. */
 export interface TriedElsewhere {
 	readonly bits: number;
 	readonly b1: number;
@@ -170,7 +170,7 @@ export interface ResidueResult extends History {
 	/** PRP only: low 2048 bits of the final residue as 512 upper-case hex digits. */
 	readonly res2048?: string;
 	readonly iterations: number;
-	/** The start value was rotated left by this random number of bits, so that a repeated test computes with different numbers. */
+	/** The bits by which the final residue was rotated left. A test starts with a random rotation, so that a repeated one computes with other numbers. */
 	readonly shift: number;
 	readonly transformLength: number;
 	/** Set if the second run, which confirms a prime, has not been made yet. */
@@ -194,7 +194,7 @@ export interface TrialSearch {
 interface PMinusOneBounds {
 	readonly method: "P-1";
 	readonly b1: number;
-	/** Without b2, or with b2 <= b1, there is no second stage. "auto" picks a b2 for which both stages take about equally long, if memory allows. */
+	/** Without b2, or with b2 <= b1, there is no second stage. "auto" picks a fixed multiple of b1, or 0 if a second stage is not possible. */
 	readonly b2?: number | "auto";
 }
 
@@ -213,7 +213,7 @@ interface TrialProgress {
 	readonly kind: "TF";
 	/** The search covers factors below 2^bits; bits may be a fraction. */
 	readonly bits: number;
-	/** Completed share of the candidates, 0 to 1. */
+	/** Completed share of the candidates below 2^bits, 0 to 1. Those that were skipped count as completed. */
 	readonly done: number;
 }
 

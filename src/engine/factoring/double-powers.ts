@@ -6,7 +6,7 @@ import type { CandidateTester } from "./factor-kernel.ts";
 
 /** The kernel has three functions, for candidates of different sizes. Each gets the first candidate as two doubles, with this many bits in the lower. */
 const WORD_BITS = { testOneDouble: 33, testTwoDoubles: 33, testLongDoubles: 43 } as const;
-/** Adding this number to a double and subtracting it again rounds to an integer. With n times the number, it rounds to a multiple of n. */
+/** Adding this number to a much smaller double and subtracting it again rounds to an integer. With 2^n times the number, it rounds to a multiple of 2^n. */
 const ROUNDING = 1.5 * 2 ** 52;
 /** Barrett reduction uses a scale 2^K, where K is this much larger than the number of bits of the largest candidate. */
 const SCALE_EXTRA_BITS = 47;

@@ -38,7 +38,7 @@ export interface CandidateTester {
 	setCandidates(candidates: Candidates): void;
 	/**
 	 * Whether one of `count` candidates, listed from the address `list` on, seems to divide 2^exponent - 1. It never misses a factor, and very rarely
-	 * reports a false one. The list is read in whole groups of 64, so it must be padded.
+	 * reports a false one. The list is read in whole groups of up to 64, so it must be padded.
 	 */
 	mayContainFactor(list: number, count: number): boolean;
 }
@@ -62,7 +62,7 @@ const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester
 		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 	],
 };
-/** The sieve uses this many odd primes for a segment of the maximum length. More would take longer than the tests that they save. */
+/** The sieve uses up to this many odd primes for a segment of the maximum length. More would take longer than the tests that they save. */
 const SIEVE_PRIMES = 9_000;
 
 interface KernelExports extends MontgomeryKernel {
@@ -76,7 +76,7 @@ interface KernelExports extends MontgomeryKernel {
 const PAGE_BYTES = 65_536;
 /** The maximum number of candidates that the sieve processes at once. */
 export const MAX_SEGMENT_LENGTH = 262_144;
-/** The tests process the list in groups of this size. */
+/** The tests process the list in groups whose size divides this number. */
 const GROUP_SIZE = 64;
 /** See Candidates. */
 const LIST_OFFSET = 2 ** 52;

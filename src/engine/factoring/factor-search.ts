@@ -13,7 +13,7 @@ import { bitsForK, kForBits } from "./trial-factoring.ts";
 
 type PMinusOneSearch = Exclude<FactorSearch, TrialSearch>;
 
-/** With this ratio of B2 to B1, both stages of P-1 take about the same time. */
+/** With this ratio of B2 to B1, the second stage of P-1 takes roughly 0.1 to 5 times as long as the first, depending on B1 and the memory. */
 const BALANCED_B2_RATIO = 30;
 
 export interface FactorOrder {
@@ -41,7 +41,7 @@ async function runTrialFactoring(exponent: number, search: TrialSearch, { factor
 	const bits = Math.max(from, search.bits ?? (search.from === undefined ? worthwhileBits() : Math.floor(worthwhileBits())));
 	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
-	// The search ends at the square root of 2^p - 1.
+	// The search ends at the square root of 2^p - 1 at the latest.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);

@@ -18,8 +18,8 @@ export interface MontgomeryKernel extends Record<TestName, (parameters: number, 
 }
 
 /**
- * The kernels do not reduce x fully, so for a factor x - 1 is a small multiple of q rather than 0. Each SIMD lane reports the smallest quotient
- * (x - 1) / q that it has seen, modulo the word size. For a factor it is at most 2, and 4 leaves a margin. Others come this close once in 2^45 cases.
+ * The kernels do not reduce x fully, so for a factor x - 1 may be a small multiple of q rather than 0. Each SIMD lane reports the smallest quotient
+ * (x - 1) / q that it has seen, modulo the word size. For a factor it is at most 2, and 4 leaves a margin. About 1 in 2^45 others, or fewer, get this close.
  */
 const MAX_QUOTIENT = 4;
 const MAX_LANES = 8;

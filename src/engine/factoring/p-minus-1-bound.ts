@@ -28,7 +28,7 @@ const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
 const FIXED_SQUARINGS = 7_000;
 /**
  * The k of a factor is more likely to be smooth than a random number: as likely as one that is this many bits shorter. An odd prime r cannot divide
- * q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That adds log2(r) / (r - 1)^2 bits of small factors, 0.75 over all r. And
+ * q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That adds log2(r) / (r - 1)^2 bits of small factors, about 0.75 over all r. And
  * because q is 1 or 7 modulo 8, k is odd or a multiple of 4, which adds 0.5.
  */
 const SMOOTHER_BITS = 1.25;

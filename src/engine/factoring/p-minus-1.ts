@@ -1,7 +1,7 @@
 // Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on factorization and primality testing, 1974).
 //
-// By Fermat's little theorem, a prime q divides 3^E - 1 whenever E is a multiple of q - 1. Here q - 1 is always 2kp for some k. The first stage takes
-// for E the product of 2p and all prime powers up to a bound B1, and computes h = 3^E modulo N. If k consists only of such small factors,
+// By Fermat's little theorem, a prime q > 3 divides 3^E - 1 whenever E is a multiple of q - 1. Here q - 1 is always 2kp for some k. The first stage takes
+// for E 2p times the largest power of each prime up to a bound B1, and computes h = 3^E modulo N. If all prime powers in k are at most B1,
 // gcd(h - 1, N) reveals q. The second stage also allows k to have one larger prime factor, up to B2.
 //
 // For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
@@ -50,7 +50,7 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 	if (divisor === modulus) divisor = await gcdWithModulus(hMinusOne);
 	await firstStore?.remove();
 	await secondStore?.remove();
-	// If the first stage also found all factors, a smaller B1 may separate them. If no B1 does, there is no proper factor to report.
+	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving finds no such B1, no factor is reported.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
@@ -81,7 +81,7 @@ async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uin
 	const plan = chooseStageTwo(from, b2, squarers.slotsFor(exponent));
 	if (plan === undefined)
 		throw new EngineError(
-			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or 0 for the first stage only`,
+			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
 	const squarer = await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: plan.slots, coefficients: plan.length });
 	const stage = new StageTwo({ squarer, base: first.h, plan, from, b2, start, costSoFar: saved?.state.current.iteration });

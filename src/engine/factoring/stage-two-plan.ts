@@ -27,7 +27,7 @@ export const FIXED_SLOTS = 5;
  */
 export const COST = { product: 2.2, carry: 2, term: 1.5, pair: 1.4, power: 25, slot: 8 } as const;
 
-/** The steps to choose from. The more of the primes up to 11 divide a step, the fewer baby steps it needs. */
+/** The steps to choose from. The more of the primes up to 11 divide a step, the fewer baby steps it needs for its size. */
 const STEPS = [6, 12, 18, 30, 60, 90, 120, 150, 210, 330, 420, 630, 840, 1050, 1260, 1470, 2310, 4620, 6930, 9240] as const;
 /** Numbers of coefficients in the products of polynomials. */
 const LENGTHS = [64, 80, 112, 192, 256, 320, 448, 768, 1024, 1280, 1792, 3072] as const;
@@ -52,7 +52,7 @@ export function chooseStageTwo(from: number, b2: number, maxSlots: number): Stag
 		if (slots > maxSlots) continue;
 		const giantSteps = Math.round(b2 / step) - Math.round(from / step) + 1;
 		const passes = Math.ceil(giantSteps / giantStepsPerPass);
-		// One in ln(b2) numbers is prime, and all the primes around a giant step are among its 2 * babyStepCount candidates.
+		// About one in ln(b2) numbers is prime, and all the primes around a giant step are among its 2 * babyStepCount candidates.
 		const primeShare = Math.min(1, step / (2 * babyStepCount) / Math.log(b2));
 		// A pair costs a multiplication if either of its two numbers is prime.
 		const pairCost = length === 1 ? COST.pair * babyStepCount * primeShare * (2 - primeShare) : 0;

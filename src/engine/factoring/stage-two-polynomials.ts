@@ -160,7 +160,7 @@ export class PolynomialMethod extends StageTwoMethod {
 		});
 	}
 
-	/** Changes F[t] to A[t] = (-1)^t F[t] b^(first t + C(-t)), times a common power of b. first: the giant step from which i is counted. */
+	/** Changes F[t] to A[t] = (-1)^t F[t] b^(first t + C(-t)), times a common factor. first: the giant step from which i is counted. */
 	*#scaleCoefficients(first: number): Generator<number, void> {
 		const coefficients = this.#coefficients;
 		/** The t with the smallest exponent. This coefficient stays as it is, and the exponents grow towards both ends. */

@@ -51,7 +51,7 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 		length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
 		// The logarithm may be rounded down, so a little is added.
 		const maxBits = bitsForK((first + length) * modulus, exponent) + 1e-9;
-		// If length > first, the largest candidate of the segment is more than twice the smallest.
+		// If length > first, the largest candidate of the segment may be more than twice the smallest.
 		const test = kernel.testFor(maxBits, length > first);
 		if (test === undefined) throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
 		if (finder?.test !== test || finder.length !== length)

@@ -6,8 +6,8 @@
 // matrix, and applies that to the whole numbers with a few fast multiplications.
 //
 // N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the rule for stopping before a step could be wrong for
-// the whole numbers. R. P. Brent and P. Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), show that the symbol follows from the
-// multiples modulo 8.
+// the whole numbers. R. P. Brent and P. Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary method for
+// the symbol.
 
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;

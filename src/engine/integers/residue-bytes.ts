@@ -71,7 +71,7 @@ export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): 
 	return rotated;
 }
 
-/** Copies bits from position `from` of the source to position `to` of the target, until one of them ends. The target's bits must be 0. */
+/** ORs the source's bits from position `from` on into the target from position `to` on, until one of them ends. `from` or `to` must be 0. */
 function copyBits(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
 	// The position in the source of the lowest bit of the target's current byte. It may be before the start or after the end.
 	let position = from - (to & 7);

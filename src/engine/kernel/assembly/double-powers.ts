@@ -6,10 +6,10 @@
 //   madd(a, b, -high)      yields the exact rest of a * b, if high is a * b rounded (madd is the fused a * b + c, and nmadd is c - a * b)
 // docs/ARITHMETIC.md, "Powers in doubles", proves the limits of each function. Names that begin with "minus" hold the negated value, which saves an operation.
 //
-// A name that ends with $ is a vector of 256 bits. The build duplicates each line with such a name for the two halves of 128 bits, which V8 joins again.
+// A variable whose name ends with $ is a vector of 256 bits. The build duplicates each line of code with a $ for the two halves of 128 bits, which V8 joins again.
 // So these statements must not contain line breaks.
 
-/** Offsets of the two halves of a vector in bytes. */
+/** Offsets of the two halves of a vector in bytes. The code below selects them with the same dollar suffix as its vectors. */
 const HALF_0: usize = 0;
 const HALF_1: usize = 16;
 const VECTOR: usize = 32;

@@ -5,7 +5,7 @@
 //   c' + M = v * 2^-b + M                           the outgoing carry
 //   digit  = v - c' * 2^b                           the new word, which the caller multiplies by the weight again
 //
-// M = 1.5 * 2^52 ("magic") rounds whatever it is added to. Carries are stored as c + M, so that one fused multiply-add both adds and rounds.
+// M = 1.5 * 2^52 ("magic") rounds any much smaller number added to it. Carries are stored as c + M, so that one fused multiply-add both adds and rounds.
 //
 // Except in some short transforms, a weight is the product of a row's and a column's factor, both in [1, 2). If it reaches 2 ("overflows"), it is halved
 // and its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight
