@@ -16,7 +16,7 @@ const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTER
 
 interface ComputeProcessListener {
 	onReport(report: Report): void;
-	/** `reason` is the exit code or signal, for messages. `isCrash` means that the process failed on its own instead of being stopped. */
+	/** `reason` is the exit code, the signal or why the fork failed, for messages. `isCrash` means that the process started and then failed on its own. */
 	onEnd(reason: string, isCrash: boolean): void;
 }
 
@@ -28,8 +28,9 @@ export class ComputeProcess {
 		this.#child = start(flagsFor(settings.crashCount));
 		this.send({ type: "start", settings });
 		this.#child.on("message", (report: Report) => listener.onReport(report));
-		if (this.#child.stderr !== null)
-			createInterface({ input: this.#child.stderr }).on("line", (line) => listener.onReport({ type: "log", line }));
+		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
+		const { stderr } = this.#child;
+		if (stderr) createInterface({ input: stderr }).on("line", (line) => listener.onReport({ type: "log", line }));
 		const { promise, resolve } = Promise.withResolvers<void>();
 		this.#ended = promise;
 		const end = (reason: string, isCrash: boolean): void => {
@@ -38,7 +39,7 @@ export class ComputeProcess {
 		};
 		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
 		this.#child.on("error", (error) => {
-			if (this.#child.pid === undefined) end(error.message, true);
+			if (this.#child.pid === undefined) end(error.message, false);
 		});
 		this.#child.on("exit", (code, signal) => {
 			end(signal ?? `exit code ${code}`, code !== 0 && !EXTERNAL_SIGNALS.includes(signal));
