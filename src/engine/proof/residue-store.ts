@@ -42,7 +42,7 @@ export class ResidueStore {
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
 		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
 		this.power = power;
-		this.#points = proofPoints(options.exponent, power);
+		this.#points = proofPoints(options.exponent, power).toSorted((a, b) => a - b);
 	}
 
 	/** Returns the first iteration after the given one whose residue is needed, or infinity. */

@@ -132,6 +132,12 @@ describe("a proof of our own", () => {
 		expect((await verifyFile(join(dataDir, "11213-4.proof"))).refusal).toBeNull();
 	});
 
+	it("gets a lower power if the requested one needs residues beyond the end of a short test", async () => {
+		// Rounding puts these points out of order: 67 comes before the middle, 66, and 133 before the end.
+		expect(proofPoints(131, 6).join()).toMatch(/,67,66,.*,133,131$/);
+		expect((await testWithProof(131, 6)).proof).toMatchObject({ power: 5 });
+	});
+
 	it("is missing if all residues were lost, which is logged once; an existing proof of another test is logged too", async () => {
 		for (const hasOther of [false, true]) {
 			const lines: string[] = [];
