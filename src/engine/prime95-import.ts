@@ -1,6 +1,6 @@
 // Imports tests that Prime95 or mprime (the usual GIMPS clients) left unfinished in a work folder. It converts the most advanced save (checkpoint
-// file) of a test, and copies the residues (intermediate results) stored for its proof. Prime95's files are never changed, and those that cannot be
-// imported are logged.
+// file) of a test, and copies the residues (intermediate results) stored for its proof. Prime95's files are never changed. Work on a Mersenne
+// number that cannot be imported is logged.
 import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ interface UnfinishedTest {
 	readonly hasResultWithShift: (shift: number) => boolean;
 }
 
-/** Logs each unfinished piece of work that cannot be continued here. */
+/** Logs Prime95's unfinished work on Mersenne numbers that is not a primality test, and so cannot be continued here. */
 export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	for (const { name, file } of savesIn(folder)) {
 		const kind = UNSUPPORTED_WORK[name.charAt(0)];
@@ -41,7 +41,7 @@ export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	}
 }
 
-/** Converts Prime95's save of this test into our format, unless there is none or its run has a result already. File system errors are passed on. */
+/** Converts Prime95's save of this test into our format, unless none is usable or its run has a result. Rejects if reading or writing a save fails. */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;
 	const { folder, dataDir, log } = options;

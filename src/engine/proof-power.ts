@@ -18,7 +18,7 @@ export function defaultPower(exponent: number): number {
 	return Math.max(0, 5 - Math.ceil(Math.log2(POWER_5_EXPONENT / exponent) / 2));
 }
 
-/** The highest power allowed for this exponent. It is low enough for the 2^power residues to lie at different iterations. */
+/** The highest power allowed for this exponent. It leaves an average of at least two squarings for each of the 2^power residues. */
 export function maxPower(exponent: number): number {
 	return Math.min(MAX_PROOF_POWER, Math.max(0, Math.floor(Math.log2(exponent)) - 1));
 }

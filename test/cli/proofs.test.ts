@@ -89,7 +89,7 @@ describe("proofs on the command line", () => {
 		await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
 		const bad = await gimpsNode("verify", path);
 		expect([bad.code, bad.out]).toEqual([1, ""]);
-		expect(bad.words).toBe(`gimps-node: ${path}: its POWER is not within 1 and 16\n`);
+		expect(bad.words).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
 	});
 
 	it("certify prints the hash of the last residue", async () => {

@@ -8,7 +8,7 @@ import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
  * A process that has not saved its work this long after being asked to is considered hung, and is killed. A save takes only 0.2 s of processor time,
- * but at the lowest priority, next to ten busy processes, one took seven minutes. Only root can raise the priority again.
+ * but at the lowest priority, next to ten busy processes, one took seven minutes. On Linux, raising the priority again normally needs root.
  */
 const GRACE_SECONDS = 1_800;
 /** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */

@@ -29,7 +29,7 @@ export type Report =
 	| { readonly type: "spent"; readonly squarings: number; readonly cpuSeconds: number }
 	| { readonly type: "result"; readonly id: number; readonly result: WorkResult }
 	| { readonly type: "aborted"; readonly id: number }
-	/** This machine cannot do the order. Any other error is a bug and crashes the process. */
+	/** The order ended with an EngineError, for example because of a bad file. Any other error is a bug and crashes the process. */
 	| { readonly type: "failed"; readonly id: number; readonly reason: string }
 	| { readonly type: "log"; readonly line: string };
 
@@ -43,7 +43,7 @@ export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "th
 	readonly crashCount: number;
 }
 
-/** The only message that bench() (measure.ts) sends. The answers are a KernelReport and then a BenchRow for each exponent. */
+/** The only message that bench() (measure.ts) sends. The answers are a KernelReport and, if it lists a kernel, a BenchRow for each exponent. */
 export interface BenchOrder {
 	readonly exponents: readonly number[];
 	readonly threads: number;

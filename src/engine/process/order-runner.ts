@@ -76,7 +76,7 @@ export function createOrderRunner(
 	}
 
 	function contextFor({ id, abort }: Task): TestContext {
-		// Reported times include the pauses of the option `throttle`.
+		// Adds the pauses of the option `throttle` to a time that was measured without them.
 		const throttled = (time: number): number => (time * 100) / throttle;
 		return {
 			dataDir,

@@ -1,6 +1,6 @@
-// Runs the primality tests of several small exponents at once, one in each SIMD lane. This takes 0.75 to 0.9 of the time of separate tests. It is the
-// counterpart of sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves. Unlike that file, it does not repair
-// errors, but returns the affected tests to the caller.
+// Runs the primality tests of several small exponents at once, one in each SIMD lane. With short transforms, this takes 0.75 to 0.9 of the time
+// of separate tests. It is the counterpart of sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves. Unlike that
+// file, it does not repair errors, but returns the affected tests to the caller.
 import type { History } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
@@ -25,7 +25,7 @@ interface GroupDependencies {
 	readonly finish: (test: TestTask, report: Report) => void;
 }
 
-/** All tests must be of the same kind. Returns those that must be run again alone: all after an error, and apparent primes to confirm them. */
+/** All tests must be of the same kind. Returns those to run again alone: apparent primes, to confirm them, or after an error all unaborted ones. */
 export async function testGroup(group: readonly TestTask[], dependencies: GroupDependencies): Promise<readonly TestTask[]> {
 	const { createSquarer, contextFor, finish } = dependencies;
 	const kind = kindOf(group[0]!);

@@ -52,7 +52,7 @@ function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readon
 
 function parseInRange(text: string | number | undefined, name: string, min: number, max: number): number {
 	const value = Number(text);
-	if (!(value >= min && value <= max)) throw new InvalidProofError(`its ${name} is not within ${min} and ${max}`);
+	if (!(value >= min && value <= max)) throw new InvalidProofError(`its ${name} is not between ${min} and ${max}`);
 	return value;
 }
 
@@ -77,7 +77,7 @@ export async function openProof(path: string) {
 		/** Returns a residue of one of the proofs in the file: B at index 0, then the middle residues. */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
-			if (content.length !== bytes) throw new InvalidProofError("it was cut while it was read");
+			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
 			const value = bytesToBigInt(content);
 			// A residue of zero would satisfy every equation.
 			if (value === 0n || value >= number.modulus) throw new InvalidProofError("it contains a value that is not a residue of its number");

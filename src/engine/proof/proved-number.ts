@@ -38,7 +38,7 @@ export class ProvedNumber {
 		const knownFactors = factors.split("/").slice(1);
 		this.factors = knownFactors.reduce((product, factor) => product * BigInt(factor), 1n);
 		if (this.n < 2 || this.n > MAX_TRANSFORM_EXPONENT)
-			throw new InvalidProofError(`its exponent ${this.n} is not within 2 and ${MAX_TRANSFORM_EXPONENT}`);
+			throw new InvalidProofError(`its exponent ${this.n} is not between 2 and ${MAX_TRANSFORM_EXPONENT}`);
 		const largest = Math.max(this.k, Math.abs(this.c));
 		if (this.k === 0 || this.c === 0 || largest > MAX_COEFFICIENT || this.n <= Math.log2(Math.abs(this.c)))
 			throw new InvalidProofError(`its number ${excerpt} has coefficients out of bounds`);

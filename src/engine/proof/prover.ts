@@ -77,11 +77,11 @@ export class Prover {
 			await store.remove();
 			return this.#findEarlierProof(residue);
 		}
-		if (power < store.power) this.#log(`some residues are damaged: a proof of power ${power}`);
+		if (power < store.power) this.#log(`some residues are missing or damaged: a proof of power ${power}`);
 		const { squarers, signal } = this.#context;
 		const squarer = await squarers.fastest(this.#exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
 		const length = squarer.transformLength;
-		// If the proof is invalid, the error may have been in building it. The second attempt uses a longer Fourier transform, if it uses one.
+		// If the proof is invalid, the error may have been in building it. The second attempt uses a longer Fourier transform where possible.
 		const proof =
 			(await this.#buildAndVerify(store, power, squarer)) ??
 			(await this.#buildAndVerify(store, power, squarers.different(this.#exponent, length, POWER_SLOTS)));

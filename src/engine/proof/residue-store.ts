@@ -2,7 +2,7 @@
 // proofPoints(), each in its own file. They are read only after the test has ended and been checked. If the test rolls back after an error or a
 // crash, it simply overwrites the later files.
 //
-// While the disk is full, a few residues wait in memory. If more pile up, or after any other disk error, there is no proof, but the test continues.
+// While the disk is full, a few residues wait in memory. If more pile up, or after any other error in writing, the test continues without storing any.
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -145,9 +145,9 @@ export class ResidueStore {
 }
 
 /**
- * The iterations of the 2^power residues, in ascending order. They divide the test into nearly equal parts, as GIMPS's format prescribes. The spans
- * are the whole test, its half, its quarter and so on, each rounded up, and point r is the sum of the spans selected by the bits of r. For example,
- * 127 squarings and power 2 give the spans 127, 64 and 32, and the points 32, 64, 96 and 127.
+ * The iterations of the 2^power residues, as GIMPS's format prescribes. The spans are the whole test, its half, its quarter and so on, each rounded up,
+ * and point r is the sum of the spans selected by the bits of r. For example, 127 squarings and power 2 give the spans 127, 64 and 32, and the points
+ * 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can make points coincide, fall out of order or lie beyond the end.
  */
 export function proofPoints(squarings: number, power: number): number[] {
 	const spans = [squarings];

@@ -1,11 +1,11 @@
-// Verifies a proof file from any GIMPS program, and derives from it whether the number is a probable prime. The method is Pietrzak's (K. Pietrzak,
-// Simple verifiable delay functions, 2018).
+// Verifies a proof file in version 2 of GIMPS's format, and derives from it whether the number is a probable prime. The method is Pietrzak's
+// (K. Pietrzak, Simple verifiable delay functions, 2018).
 //
 // The file claims that T squarings modulo a number N lead from a start value A to the final "residue" B. It supplies the value M in the middle. With
 // a pseudo-random challenge h, the two halves "fold" into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. After `power`
-// folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a false proof passes with a probability of about 2^-64.
-//
-// A failure could also be an error of this machine, so a proof that fails with the floating-point transform gets a second attempt with a longer one.
+// folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a false proof passes with a probability of about 2^-64,
+// except for the cheat described at rootsExponent(). A failure could also be an error of this machine, so a proof that fails with the floating-point
+// transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { EngineError, type ProofVerdict } from "../engine.ts";
@@ -211,14 +211,14 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 	return value === 1n ? 1n : (1n + modulus * (value - modularInverse(modulus % value, value))) / value;
 }
 
-/** The cheat described below would take at least this many attempts with a larger prime. The limit must be below 2^26 for smallPowerOfTwo(). */
+/** With a larger prime, the cheat below takes more than this many attempts on average. The limit must be below 2^26 for smallPowerOfTwo(). */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
 
 /**
- * A cheater could make a prime look composite by multiplying the final residue by a "root of unity", a number z with z^r = 1. For small r, the proof
- * would still pass with probability 1 / r. If the number under test N' is prime, r must divide N' - 1. This returns the product of all small prime
- * powers that divide N' - 1, so raising a residue to it removes any such z.
+ * A cheater could make a prime look composite by multiplying the final residue by a "root of unity", a number z with z^r = 1. The proof would still
+ * pass with probability 1 / r. If the number under test N' is prime, the least such r divides N' - 1. This returns the product of the highest powers
+ * of small primes that divide N' - 1, so raising a residue to it removes any z with a small r.
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;

@@ -9,10 +9,10 @@ import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
 /** The last save of a finished test answers repeated requests until the result is recorded elsewhere. If nobody removes it, it expires after this time. */
 const MAX_RETENTION_MS = 30 * 24 * 3600 * 1000;
-/** A temporary file that is older than this was abandoned, even if a new process has reused the id of its writer. */
+/** A temporary file that has not changed for this long counts as abandoned, because a new process may have reused the id of its writer. */
 const MAX_WRITE_MS = 60_000;
 
-/** Removes the saves of tests that ended long ago, and incomplete files of dead processes. Saves of unfinished tests are kept. */
+/** Removes the saves of tests that ended long ago, and abandoned temporary files. Saves of unfinished tests are kept. */
 export async function removeOldSaves(folder: string): Promise<void> {
 	for (const name of await namesIn(folder)) {
 		const path = join(folder, name);
@@ -22,14 +22,14 @@ export async function removeOldSaves(folder: string): Promise<void> {
 	}
 }
 
-/** Removes the saves of this exponent's finished tests. If a full disk left no save at all, it also removes the residues for a proof. */
+/** Removes the saves of this exponent's finished tests. If no save is left, or a full disk allowed none, it also removes the residues for a proof. */
 export async function removeFinishedSaves(folder: string, exponent: number): Promise<void> {
 	const listSaves = async () => (await namesIn(folder)).filter((name) => name.startsWith(`M${exponent}-`) && name.endsWith(".save"));
 	for (const name of await listSaves()) await removeIfFinished(join(folder, name));
 	if ((await listSaves()).length === 0) await removeSaveFiles(join(folder, `M${exponent}-prp.save`));
 }
 
-/** A superseded save is kept this many times as long as it took to compute (within the two limits), in case the result that replaced it is wrong. */
+/** A superseded save is kept this many times as long as it took to compute, up to MAX_RETENTION_MS, in case the result that replaced it is wrong. */
 const RETENTION_PER_WORK = 100;
 /** A superseded save is kept at least this long, so that tests that were running before a restart can resume from their saves. */
 const MIN_RETENTION_MS = 60_000;

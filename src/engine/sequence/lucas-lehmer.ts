@@ -42,8 +42,8 @@ export class LucasLehmer extends Sequence {
 	}
 
 	/**
-	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for all i >= 1: s(i+1) - 2 = (s(i) - 2)(s(i) + 2), and the second factor is the square of s(i-1),
-	 * which does not change the symbol. A symbol of 0 is accepted, because it occurs for small p if s(i) - 2 shares a factor with 2^p - 1.
+	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for i = 1 and normally stays so: s(i+1) - 2 = (s(i) - 2)(s(i) + 2), and the second factor is the
+	 * square of s(i-1). The symbol becomes 0 if that square shares a factor with 2^p - 1, which occurs for small p, so 0 is accepted too.
 	 */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();

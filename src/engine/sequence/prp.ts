@@ -6,8 +6,8 @@
 //     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
 // L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example, with v = 0 and L = 2:
 //     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
-// Practically every error breaks this equation, and checking it costs only L squarings, however many blocks it covers. Shifted values are also a
-// sequence of squarings, so the equation holds for them too.
+// Practically every error breaks this equation, and checking it costs only L squarings and two multiplications, however many blocks it covers.
+// Shifted values are also a sequence of squarings, so the equation holds for them too.
 import { hash } from "node:crypto";
 import type { Pause } from "../host/thread-task.ts";
 import { isZero, smallResidue } from "../integers/residue-bytes.ts";

@@ -17,7 +17,7 @@ const FIRST_STEP_BITS = 2e7;
 export const PROGRESS_INTERVAL_MS = 500;
 /** The weight of the earlier steps in the moving average of the speed. */
 const OLD_WEIGHT = 0.8;
-/** The largest share of the time that saves may take. */
+/** The largest share of the time that regular saves may take, unless `saveIntervalMs` is 0. */
 const MAX_SAVE_SHARE = 0.01;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
@@ -28,7 +28,7 @@ export interface WorkContext {
 	readonly dataDir: string | null;
 	/** Time between two saves, or 0 to save after each step. If a save itself takes long, there is more time between them. */
 	readonly saveIntervalMs: number;
-	/** When this is aborted, the work saves its state and rejects with the signal's reason. */
+	/** When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first. */
 	readonly signal: AbortSignal;
 	/** The Pick drops the private members, so that tests can pass a plain object. */
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
@@ -48,7 +48,7 @@ interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 }
 
 /**
- * Runs the sequence to its end; its squarer then holds the final residue. Returns the time and errors, and a function that saves the final state
+ * Runs the sequence to its end; its result() is then the final residue. Returns the time and errors, and a function that saves the final state
  * for a later process. Rejects with the signal's reason when aborted and saved, and with EngineError after too many errors. In both cases the
  * squarer is closed.
  */

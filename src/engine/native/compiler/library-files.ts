@@ -1,6 +1,6 @@
 // Wraps the machine code of a kernel (module.ts) in a minimal shared library: an ELF file (System V ABI) for Linux, or a PE32+ file (Microsoft's "PE
 // Format") for Windows. Apart from headers, they contain the code, which is executable but not writable, and the names of its functions. They have no
-// relocations, initialisation or dependencies. They are mapped into memory as they are, so every address equals its offset in the file.
+// relocations, initialisation or dependencies. They are mapped into memory as they are, so an address relative to their start is also an offset in the file.
 
 export const PAGE_BYTES = 4096;
 
@@ -118,7 +118,7 @@ export function dynamicLinkLibrary(code: Uint8Array, functions: readonly Exporte
 	const section = (name: string, start: number, bytes: number, flags: number) =>
 		Buffer.concat([Buffer.from(name.padEnd(8, "\0")), u32(bytes, start, alignToPage(start + bytes) - start, start, 0, 0, 0, flags)]);
 	return assembleFile(length, [
-		// The DOS header, which only contains the position of the PE header.
+		// The DOS header, which contains only its magic number and the position of the PE header.
 		[0, Buffer.from("MZ")],
 		[DOS_HEADER_BYTES - 4, u32(DOS_HEADER_BYTES), Buffer.from("PE\0\0")],
 		[
