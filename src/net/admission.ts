@@ -1,6 +1,6 @@
 // Two defences against floods of inbound connections, besides the slots of connection-slots.ts. ConnectionGate refuses banned hosts and those that connect too
 // often. PendingConnections limits how many connections may be open without having sent anything valid.
-// Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses does not evade a limit.
+// Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses helps an attacker less.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { TokenBucket } from "../common/token-bucket.ts";

@@ -26,7 +26,7 @@ type Grouping = "source" | "network";
 
 /** The fraction of all links that is protected for being useful, again for being fast, and again for being the first of its group. */
 const PROTECTED_FRACTION = 1 / 8;
-/** The evicted link is a random one of this many newest. So a flood of connections only churns these slots, and an honest link among them has a chance. */
+/** The evicted link is a random one of this many newest candidates. So a flood mostly churns these slots, and an honest link among them has a chance. */
 const MAX_CANDIDATES = 16;
 
 export class ConnectionSlots {
@@ -40,7 +40,7 @@ export class ConnectionSlots {
 		this.#silent = new PendingConnections(limits.silentLinkLimit, Math.random);
 	}
 
-	/** Frees a slot for a connection from this host, if necessary. Returns why the connection is refused, or the evicted link, which the caller must close. */
+	/** Frees a slot for a connection from this host, if necessary. Returns why the connection is refused, or any evicted link, which the caller must close. */
 	makeRoom(host: string, slotCount: number, nowMs: number): { readonly refusal?: string; readonly evicted?: number } {
 		const { linksPerSource, linksPerNetwork } = this.#limits;
 		const newcomer = { source: sourceOf(host), network: networkOf(host) };

@@ -25,7 +25,7 @@ export const HANDSHAKE_BYTE = 0x16;
 /** "dialled" if this end opened the connection, "accepted" if the other end did. */
 export type Direction = "dialled" | "accepted";
 
-/** What a node with a network key sends to a peer without one before it disconnects. Other programs ignore these empty lines. */
+/** What a node with a network key replies to plain text over TCP before it disconnects. Other programs ignore these empty lines. */
 export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
 /** What a node without a network key replies to a handshake. It is longer than a TLS record header and invalid as one, so TLS fails at once. */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));

@@ -1,4 +1,4 @@
-// The limits of the transport, with the reason for each value. Together they bound what unknown peers can cost: 128 links (open connections) with up to
+// The limits of the transport, with the reason for each value. The defaults bound what unknown peers can cost: 128 links (open connections) with up to
 // 1 MiB of queued data each, but no more than 64 MiB in total.
 
 /** The maximum number of links, inbound and outbound, including dials that are under way. */
@@ -6,7 +6,7 @@ export const MAX_LINKS = 128;
 
 /** Limits that can be overridden when a transport is created. */
 export const DEFAULT_LIMITS = {
-	/** The longest line, without its `\n`: about 400 times the size of a PRIME message, and still parsed in under a millisecond. */
+	/** The longest line, without its `\n`: about 400 times the size of a PRIME message, and normally parsed in under a millisecond. */
 	lineLimitBytes: 64 * 1024,
 	/** The longest line from a peer that has not sent a valid message yet. A message of the base protocol needs about 200 bytes. */
 	untrustedLineLimitBytes: 4 * 1024,
@@ -48,7 +48,7 @@ export const MAX_DISCARDED_BYTES = 128 * 1024;
 /** The time that a new link has for its first message, which may follow a handshake: two round trips to anywhere and a lost packet. */
 export const FIRST_MESSAGE_GRACE_MS = 3_000;
 
-/** Addresses whose rate of new connections is remembered: far more than can connect within a second. */
+/** Addresses whose rate of new connections is remembered: far more than normally connect within a second. */
 export const MAX_RATE_LIMITED_SOURCES = 1024;
 
 /** The most that one write holds, unless a single line is longer: large enough to be fast, and small enough to notice a stalled peer. */

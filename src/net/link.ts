@@ -92,7 +92,7 @@ export class Link implements Reader {
 	#feedSplitter(): boolean {
 		const chunk = this.#closeReason === undefined ? this.#readChunk() : null;
 		if (chunk === null) return false;
-		// Recognise a peer that has a network key while this node has none: it starts with a TLS handshake if it dialled, and with a refusal if this node did.
+		// Recognise a peer that has a network key while this node has none: it starts with a handshake, or with a refusal if this node dialled it over TCP.
 		const isFirstChunk = this.bytesRead === chunk.length;
 		if (isFirstChunk && (chunk[0] === HANDSHAKE_BYTE || KEY_REQUIRED_BYTES.equals(chunk))) {
 			if (chunk[0] === HANDSHAKE_BYTE) this.#socket.write(NO_KEY_BYTES);

@@ -11,7 +11,7 @@
 export const READ_TURN_MS = 8;
 /** A slice: the part of a turn that one link gets while others wait. */
 export const READ_SLICE_MS = 1;
-/** Reading the clock costs a thirtieth as much as processing a line, and even 16 of the most expensive lines take only a few milliseconds. */
+/** Reading the clock costs a thirtieth as much as processing a line, and even 16 expensive lines take only a few milliseconds. */
 export const LINES_BETWEEN_CLOCK_READS = 16;
 
 /** The length of a pause as a multiple of the reading time before it: 1 ms of reading in 2.5 ms is 2/5 of a CPU. */
@@ -39,12 +39,12 @@ const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /** The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by byte is read less often, and its bytes accumulate. */
 const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };
 const MIN_MESSAGE_BYTES = 64;
-/** Twice what the most expensive line takes. If a line takes longer, the excess went to garbage collection or another process, and is not charged. */
+/** Twice what an expensive line takes. If a line takes longer, the excess probably went to garbage collection or another process, and is not charged. */
 const MAX_LINE_MS = 0.5;
 
 /** A link, as the scheduler sees it. The two times belong to the scheduler, and start at 0. */
 export interface Reader {
-	/** Processes one line; returns false when none is left. */
+	/** Processes one line, or fetches more bytes; returns false when nothing is left. */
 	readLine(): boolean;
 	readonly bytesRead: number;
 	virtualTimeMs: number;

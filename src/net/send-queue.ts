@@ -46,7 +46,7 @@ export class SendQueue {
 	#drainTimer: NodeJS.Timeout | undefined;
 	#drainCallbacks: (() => void)[] = [];
 
-	/** onStalled is called when the peer has accepted nothing for the drain timeout, or when a line would exceed the link's limit. */
+	/** onStalled is called when a write has not finished within the drain timeout, or when a line would exceed the link's limit. */
 	constructor(limits: TransportLimits, socket: Duplex, traffic: Traffic, onStalled: () => void) {
 		this.#limits = limits;
 		this.#socket = socket;
@@ -82,7 +82,7 @@ export class SendQueue {
 		this.#addQueuedBytes(-this.queuedBytes);
 	}
 
-	/** Defers the write to the next tick, so that all replies to one chunk of input leave in one write. */
+	/** Defers the write to the next tick, so that the replies to one chunk of input can leave in one write. */
 	#scheduleFlush(): void {
 		if (this.#isFlushing) return;
 		this.#isFlushing = true;

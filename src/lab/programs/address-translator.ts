@@ -75,7 +75,7 @@ export class AddressTranslator {
 		this.#programPorts.set(id, port);
 	}
 
-	/** Closes every connection. Called when the relay can no longer be reached. */
+	/** Closes the connections of all links. Called when the relay can no longer be reached. */
 	disconnect(): void {
 		for (const { socket } of this.#connections.values()) socket.end();
 		this.#connections.clear();
@@ -117,7 +117,7 @@ export class AddressTranslator {
 		connection.socket.on("close", () => this.#connections.delete(key) && this.#options.sendToRelay({ type: "hangs up", ...ends }));
 	}
 
-	/** Forwards to the relay each line that the program sends to `peer` on this connection. */
+	/** Forwards to the relay the lines that the program sends to `peer` on this connection. They are dropped while it is unknown which program dialled. */
 	#forwardLines(connection: Connection, peer: number): void {
 		const onLine = (line: string): void => {
 			if (connection.ends === null) this.#identify(connection, peer, line);

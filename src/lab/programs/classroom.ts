@@ -1,6 +1,6 @@
 // The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection for each student's program, makes the program a node of
 // the teacher's cluster, and records how far each student has got with the judge, the conformance test of the course.
-// A student normally keeps the same node id after a disconnection or a restart of either side, and can send messages only in the name of that node.
+// A student normally keeps the same node id after a disconnection or a restart of either side, and can send messages only on the links of that node.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ const DEFAULT_RECORD = {
 	name: "",
 	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
 	key: "",
-	/** The highest level of the judge that the node has passed, and the first rule that it still breaks. */
+	/** The judge's latest result: the highest level that the node passes, and the first rule that it breaks. */
 	level: 0,
 	next: "",
 	/** When each level was first passed, in Unix seconds, beginning with level 1. The 0 only gives parseLike() the type of the elements. */
@@ -70,7 +70,7 @@ interface ClassroomOptions {
 	readonly addNode: () => number | null;
 	/** Asks the cluster to start this node. The cluster then calls Classroom.start(). */
 	readonly startNode: (id: number) => void;
-	/** Called whenever `students` has changed. */
+	/** Called when a student's status changes, and for each result of the judge. */
 	readonly onChange: () => void;
 }
 

@@ -22,13 +22,13 @@ export function sendMessage(socket: Duplex, message: TeacherMessage | StudentMes
 
 /**
  * Reads a connection line by line. Lines with invalid UTF-8 are dropped, and a line that is too long closes the connection. If the sender exceeds the
- * rate limit, no line is lost: reading pauses, and TCP's backpressure slows the sender down.
+ * rate limit, its lines are delayed: reading pauses, and TCP's backpressure slows the sender down.
  */
 export function readLines(socket: Duplex, onLine: (line: string) => void, limit?: RateLimit): void {
 	const splitter = new LineSplitter(MAX_LINE_BYTES, { line: onLine, fault: (code) => code === "line-too-long" && socket.destroy() });
 	const bucket = limit && new TokenBucket(Date.now(), limit.rate);
 	const deliverLines = (): void => {
-		// Each take() passes one line to onLine.
+		// Each take() passes at most one line to onLine.
 		while (!socket.destroyed && splitter.take()) {
 			if (bucket === undefined || limit?.isExempt?.() === true || bucket.take(Date.now())) continue;
 			limit?.onExceeded();

@@ -32,7 +32,7 @@ export type TeacherMessage =
 	| { readonly type: "meet"; readonly id: number }
 	| { readonly type: "refused"; readonly reason: string };
 
-/** The answer to a JoinRequest. The student starts the program as node `id` with these initial `peers`. `others` lists all nodes that it can dial. */
+/** Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`. `others` lists all nodes that it can dial. */
 export interface Welcome {
 	readonly type: "welcome";
 	readonly id: number;

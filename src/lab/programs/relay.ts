@@ -11,7 +11,7 @@ import { ObservedNode, type ParsedLine } from "./observed-node.ts";
 
 /** The first msg_id of test broadcasts: far above what a program that counts from 0 reaches. */
 const FIRST_BROADCAST_ID = 1_000_000_000;
-/** How long the link on which a test broadcast was injected stays open. The node has forwarded it by then. */
+/** How long the link on which a test broadcast was injected stays open. The node has normally forwarded it by then. */
 const INJECTION_LINK_MS = 1_500;
 /** Limits the new PRIMEs that one node originates, since every other node has to forward each of them. A search begins with about 20 primes. */
 const ANNOUNCEMENT_RATE: Rate = { burst: 50, perSecond: 1 };

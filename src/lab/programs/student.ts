@@ -26,7 +26,7 @@ const RECONNECT_INTERVAL_MS = 1_000;
 const HEARTBEAT_INTERVAL_MS = 5_000;
 /** Messages to the teacher are dropped while this much is waiting to be sent. */
 const MAX_UNSENT_BYTES = 1_048_576;
-/** How much of a crashed program's stderr is reported. The teacher would truncate a longer text at its end, which is where the error is. */
+/** How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is where the error is. */
 const REPORTED_STDERR_CHARACTERS = 1_000;
 const CHECK_COMMAND = "check the command that the teacher's machine shows";
 const CLASS_ENDED = "the class has ended, or cannot be reached";
