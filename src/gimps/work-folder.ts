@@ -43,7 +43,7 @@ interface Recording {
 	readonly result: { line: ByteString; offset: number | null } | null;
 	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
-	/** Step 2: the values to update that line with, or null to remove it. Version 0.1.0 stored the whole new line as a string. */
+	/** Step 2: the values to update that line with, or null to remove it. Earlier versions stored the whole new line as a string. */
 	readonly rest: FactoringDone | string | null;
 	/** Step 2: how many lines matched the key when this step was first reached. If a replay finds another number, it assumes that the step is done. */
 	count: number | null;
@@ -84,7 +84,7 @@ export class WorkFolder {
 		return this.#enqueue(async () => {
 			checkLink(folder);
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
-			// Version 0.1.0 stored a single recording, in this file.
+			// Earlier versions stored a single recording, in this file.
 			const oldLog = join(dataDir, "recording.json");
 			const logged = [oldLog, this.#paths.recordings].flatMap((path) => (readJson(path) ?? []) as Recording | Recording[]);
 			for (const recording of logged) this.#pendingRecordings.add(recording);

@@ -78,7 +78,7 @@ export class Workers {
 		await Promise.allSettled(this.#computations);
 	}
 
-	/** With exitWhenDone, resolves when no line is left: with false if work had to be skipped. Rejects with the signal's reason or a worker's error. */
+	/** With exitWhenDone, resolves when no doable line is left: with false if work was skipped. Rejects with the signal's reason or a worker's error. */
 	async run(): Promise<boolean> {
 		const { workers, signal } = this.#options;
 		// If one worker fails, the others stop too.

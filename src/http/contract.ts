@@ -46,7 +46,7 @@ const STRIP_STATE = {
 	scale: "linear" as "linear" | "log",
 	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: [0],
-	/** Exponents without a result. Partly an estimate, where this node has not looked for small factors yet. */
+	/** Exponents without a trusted result or a small factor. Partly an estimate, where this node has not looked for small factors yet. */
 	open: [0],
 	...countsByResult([0]),
 	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
@@ -57,7 +57,7 @@ const SEARCH_STATE = {
 	/** Compute processes; 0: this node does not search. */
 	workers: 0,
 	testing: [TESTING_STATE],
-	/** The search looks for the next Mersenne exponent above this one; null while it pauses, and when it has finished. */
+	/** The search looks for the next Mersenne exponent above this one; null while no search runs, as in a pause or after its end. */
 	above: NUMBER,
 	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
 	next_look: nullable(TIME),
@@ -93,9 +93,9 @@ const SEARCH_STATE = {
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The first intervals without results between the frontier and the highest resolved exponent: from <= p < below. is_held: a node has a lease there. */
+	/** The first intervals that may still need tests, below the highest exponent with a result: from <= p < below. is_held: a node has a lease there. */
 	gaps: [{ from: 0, below: 0, is_held: false }],
-	/** The exponents of the search range that have results; all 0 in mode "alone". Those with a small factor need no test, and are not counted. */
+	/** The exponents of the search range with trusted results; all 0 in mode "alone". Those with a small factor need no test, and are not counted. */
 	settled: countsByResult(0),
 	/** The journals that this node stores, and the results in all of them. */
 	journals: 0,
@@ -155,7 +155,7 @@ export const NODE_STATE = {
 		},
 	],
 	search: SEARCH_STATE,
-	/** Claims of larger primes that could be neither confirmed nor refuted here. */
+	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: [{ exponent: 0, originator: 0 }],
 	/** The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted it. */
 	discoveries: [{ exponent: 0, finder: 0, timestamp: TIME }],
@@ -242,7 +242,7 @@ export interface SeenFinds {
 	/** Increases with each change. It starts at the current time in milliseconds, so that it also increases across restarts. */
 	readonly revision: number;
 	readonly finds: readonly SeenFind[];
-	/** Test broadcasts, which are PRIME messages about 2^2 - 1. A node that knows no larger prime also sends one on each new link. */
+	/** Test broadcasts, which are PRIME messages about 2^2 - 1. Also the PRIMEs about it with which nodes introduce themselves on new links. */
 	readonly rumours?: readonly SeenFind[];
 	/** The time on the node's clock, from which a dashboard can tell whether that clock is wrong. */
 	readonly now?: number;
@@ -273,9 +273,9 @@ export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
 	/** Added to the latency of each message. */
 	readonly delay_ms: number;
-	/** While the cluster is paused, no message arrives, and the nodes' timers are suspended. */
+	/** While the cluster is paused, messages are held back. The nodes' timers are suspended too, unless the cluster runs users' programs. */
 	readonly is_paused: boolean;
-	/** The number of messages that the pause holds back; null if the cluster is not paused, or the nodes have not reported yet. */
+	/** The number of messages that the pause holds back; null if the cluster is not paused, or no node has reported yet. */
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
 	readonly cut: readonly (readonly [number, number])[];
@@ -311,7 +311,7 @@ export interface ClusterNode {
 	readonly id: number;
 	/** null while its process does not run. */
 	readonly pid: number | null;
-	/** When the cluster will restart it; null if it runs, or a user stopped it. */
+	/** When the cluster will restart it; null if no restart is planned. */
 	readonly starts_at: number | null;
 	/** When it ended; null while it runs, and before its first start. */
 	readonly ended_at: number | null;
@@ -329,9 +329,9 @@ export interface ClusterControl {
 	delay(ms: number): void;
 	pause(): void;
 	resume(): void;
-	/** While paused: delivers the messages that were sent, but not the answers to them. If there are none, each node runs its due timers. */
+	/** While paused: delivers the messages that were sent, but not the answers to them. If there are none, suspended timers that are due run. */
 	step(): void;
-	/** This command and those below return false if there was nothing to do. */
+	/** This command and those below return false if they had no effect. */
 	kill(node: number): boolean;
 	start(node: number): boolean;
 	add(): boolean;
@@ -384,10 +384,10 @@ export const COUNTERS = {
 	bytes_relayed: ["relayed_bytes_total", "Bytes relayed between other nodes."],
 	primes_found: ["primes_found_total", "Mersenne primes that this node found by its own search."],
 	primes_confirmed: ["primes_confirmed_total", "Mersenne primes of other nodes that a test of this node confirmed."],
-	claims_refuted: ["claims_refuted_total", "Claimed primes that this node proved to be composite."],
+	claims_refuted: ["claims_refuted_total", "Claimed primes that a test or the list of known primes refuted."],
 	pages_written: ["pages_written_total", "Signed batches of results that this node added to its own journal."],
 	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
-	pages_refused: ["pages_refused_total", "Signed batches refused for a wrong signature, or for not continuing their journal."],
+	pages_refused: ["pages_refused_total", "Signed batches refused, for example for a wrong signature or for not continuing their journal."],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result of another node."],
 	tests_done: ["tests_total", "Tests completed."],
@@ -395,7 +395,7 @@ export const COUNTERS = {
 	compute_seconds: ["compute_cpu_seconds_total", "Processor time of the compute processes."],
 	messages_received: ["messages_received_total", "Messages received, by type.", "type"],
 	messages_sent: ["messages_sent_total", "Messages sent, by type.", "type"],
-	messages_dropped: ["messages_dropped_total", "Messages dropped because the link exceeded its rate limit, by type.", "type"],
+	messages_dropped: ["messages_dropped_total", "Messages dropped because too many arrived, by type.", "type"],
 	faults: ["faults_total", "Protocol violations of peers, by reason.", "reason"],
 	connections_refused: ["connections_refused_total", "Connections refused, by reason.", "reason"],
 	log_lines_dropped: ["log_lines_dropped_total", "Log lines that were not written, by reason.", "reason"],

@@ -31,11 +31,11 @@ export interface Hop {
 	/** Each of the two times is null if the node concerned has not reported it. */
 	readonly sent: number | null;
 	readonly received: number | null;
-	/** True for the first copy that the receiver got, false for a duplicate. */
+	/** True for the first copy that the receiver got, false for a duplicate or while the receiver has not reported it. */
 	readonly news: boolean;
 }
 
-/** A test broadcast is a PRIME message with this exponent. It has no other effect, since every node knows 2^2 - 1 from the start. */
+/** A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since every node knows 2^2 - 1 from the start. */
 export const TEST_BROADCAST_EXPONENT = 2;
 
 /** Applies separately to each result of kindOf(), so that a flood of one kind cannot displace another kind. */

@@ -24,7 +24,7 @@ const CLOCK_TOLERANCE_SECONDS = 1;
 export interface PaceSample {
 	/** Unix seconds. */
 	readonly at: number;
-	/** Squarings per second of each node, in the order of the list of nodes; null for a node that did not answer. */
+	/** Squarings per second of each node, in the order of the list of nodes; null for a node that reported no speed. */
 	readonly squarings: readonly (number | null)[];
 }
 
@@ -145,7 +145,7 @@ export class History {
 		for (const line of text.split("\n"))
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
-				// Another cluster may have used this folder before. Its primes are left out, so that the page shows when our nodes find them.
+				// A cluster with other ids may have used this folder. Its primes are left out, so that the page shows when our nodes find them.
 				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) this.#finds.restore(find);
 			}, undefined);
 	}

@@ -7,7 +7,7 @@ import { type AddressInfo, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { formatAddress, isLoopback } from "../common/address.ts";
 
-/** Far more than a few browsers and a monitor need, and far below the 1,024 files that a process can have open. WebSockets do not count. */
+/** Far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open files. WebSockets do not count. */
 const MAX_CONNECTIONS = 128;
 /** A connection without a request within this time is closed. */
 const HEADERS_TIMEOUT_MS = 10_000;

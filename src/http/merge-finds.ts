@@ -1,7 +1,7 @@
 // Merges the nodes' reports about one prime (finds.ts) into one account of how it spread. The finder announces a prime in a PRIME message, of which the
 // nodes forward copies. Sender and receiver each log a copy: "sent to 2 at 10.0 s" from node 1 and "received from 1 at 10.1 s" from node 2 become the hop
 // {from: 1, to: 2, sent: 10.0, received: 10.1}.
-// Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends the announcement of its largest prime as a greeting.
+// Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends stored PRIMEs, such as its largest, as greetings.
 import type { MessageEntry } from "./contract.ts";
 import type { Find, FindRecord, Hop } from "./finds.ts";
 
@@ -36,7 +36,7 @@ export function mergePrime(record: FindRecord): Find | null {
 	};
 }
 
-/** A rumour is a test broadcast, which announces 2^2 - 1. Returns null for the greetings of a node that knows no larger prime yet, which look alike. */
+/** A rumour is a test broadcast, which announces 2^2 - 1. Returns null for the greetings with which nodes introduce themselves, which look alike. */
 export function mergeRumour(record: FindRecord, announcement: string): Find | null {
 	const [finder = 0, msg_id = 0] = announcement.split(":").map(Number);
 	const hops = hopsOf(record, announcement);

@@ -34,7 +34,7 @@ export interface WatchedNode {
 /**
  * An event of one node in the merged stream. The events and their values:
  * - added {}: the node was added to the list
- * - reach {reachable, reason}: the node has begun or ceased to answer
+ * - reach {reachable, reason}: the node has begun or ceased to answer, or fails for a new reason
  * - state {state, behind}: its new state, and the seconds by which its clock is behind ours
  * - message {boot, sequence, entries}: new entries of its message log. `boot` changes with each start of the node; `sequence` numbers the last entry
  */
@@ -155,7 +155,7 @@ export class WatchedNodes {
 		if (event === "state") {
 			this.identify(node, value);
 			// Two nodes with the same id could not be told apart: commands for one would reach the other. #follow() reports the node as unreachable.
-			if (node.id === null) throw new Error("another node of the list has the same id");
+			if (node.id === null) throw new Error("it reports no id, or another node of the list has the same id");
 			this.#publish(node, "state", { state: value, behind: node.clockOffset });
 		} else if (event === "message" && Array.isArray(value)) {
 			const [boot, sequence] = id.split("-");
@@ -196,7 +196,7 @@ export function describeError(error: unknown): string {
 	return first instanceof Error ? first.message : String(first);
 }
 
-/** Returns the status and the beginning of the body, in which a node names the remedy, such as --http-allow. */
+/** Returns the status and the beginning of the body, in which a node may name the remedy, such as --http-allow. */
 async function describeErrorResponse(answer: IncomingMessage): Promise<string> {
 	for await (const firstChunk of answer as AsyncIterable<Buffer>)
 		return `it answered ${answer.statusCode} ${firstChunk.toString("utf8", 0, MAX_ERROR_BODY_BYTES)}`.trimEnd();

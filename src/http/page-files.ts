@@ -1,5 +1,5 @@
 // Serves the static files of the web pages, which the build puts into dist/. Each file gets a Content-Security-Policy, which prevents the page from
-// loading anything from other servers or sending anything to them.
+// loading anything from other servers or connecting to them.
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";

@@ -37,7 +37,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 			// An eviction long after the last message is not shown: that node was in the peer list only because other nodes had mentioned it.
 			evicted: peer.heard !== null && evicted !== null && evicted - peer.heard < 2 * state.stale_after ? evicted : null,
 		})),
-		/** The fields that the node really reported, such as "name" or "search.frontier". All others have default values here. */
+		/** Which fields of the state and of its `search` the node really reported, such as "name" or "search.frontier". The missing ones have defaults. */
 		reported: new Set([...Object.keys(fields), ...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`)]),
 		/** The fields that the page lists as raw values. */
 		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || RAW_FIELDS.has(field)),
@@ -89,7 +89,7 @@ function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchSta
 	return `${factored} exponents with a factor, ${tested} tested by others, ${tried} factored by others`;
 }
 
-/** Shorter tests are not shown: they end before a user has read about them. */
+/** A shorter test ends before a user has read about it. */
 const LONG_TEST_SECONDS = 15;
 
 /** Returns a running test that is long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives its total duration. */

@@ -86,7 +86,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Resolves once all nodes accept connections, and rejects if one of them fails to start. The nodes that search start together. The listeners, which do
+	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The nodes that search start together. The listeners, which do
 	 * not search, follow one at a time, so that the user sees results early.
 	 */
 	async run(output: ClusterOutput): Promise<void> {

@@ -14,7 +14,7 @@ export interface Member {
 	readonly http: number;
 	/** The ports of the nodes that it connects to when it starts. */
 	readonly peers: readonly number[];
-	/** A listener does not search; it only verifies and forwards the primes of others. */
+	/** A listener does not search; it only verifies and forwards the primes of others. Has no effect on a user's program. */
 	readonly isListener: boolean;
 	/** In a cluster that runs a node program written by the user: true if this node runs "our" program, gimps-node, instead (--ours). */
 	readonly isOurs: boolean;
@@ -79,7 +79,7 @@ export abstract class ClusterConditions {
 		this.#setConditions({ is_paused: false });
 	}
 
-	/** During a pause: delivers the messages that are held back. If there are none, it sends "turn", on which our own daemons run their overdue timers. */
+	/** During a pause: delivers the messages that are held back. If there are none, it sends "turn", on which nodes run the due timers that they suspended. */
 	step(): void {
 		if (!this.#conditions.is_paused) return;
 		const message: ConditionerMessage = this.#countHeldMessages() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };

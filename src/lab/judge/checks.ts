@@ -163,7 +163,7 @@ export function checksUpTo(part: Part): CheckId[] {
 	return CHECK_IDS.filter((id) => PARTS.indexOf(CHECKS[id].part) <= PARTS.indexOf(part));
 }
 
-/** Rules of the protocol that are not tested, with the reason. */
+/** Some rules of the protocol that are not tested, with the reason. */
 export const UNTESTED_RULES: readonly (readonly [section: number, sentence: string, why: string])[] = [
 	[3, "Each routine starts after a random delay of up to 2 s.", "the judge does not see when a process started its timers"],
 	[3, "Peers that were silent for more than 10 s leave the peer list.", 'the list is not visible; the check "evicts" tests the effect'],

@@ -1,5 +1,5 @@
-// The transcript of one test scenario of the judge (a "trial", see trial.ts): every line between the node under test and the judge's fake peers, in order
-// and with its time. Checks search it for the messages that they expect, and a failed check shows the relevant entries to the user.
+// The transcript of one test scenario of the judge (a "trial", see trial.ts): the lines between the node under test and the judge's fake peers, in order
+// and with their times. Checks search it for the messages that they expect, and a failed check shows the relevant entries to the user.
 import type { AnyMessage, PrimeMessage } from "../../protocol/messages/kinds.ts";
 import { mistakeIn, type Received } from "../../protocol/messages/parse.ts";
 

@@ -35,6 +35,6 @@ export interface NodeUnderTest {
 	/** The end of its output. */
 	readonly stdout: string;
 	readonly stderr: string;
-	/** Sends it this signal, and then kills everything that it started. May be called any number of times. */
+	/** Sends it this signal, and then kills its process group (on Windows: its process tree). May be called any number of times. */
 	readonly stop: (signal: "SIGTERM" | "SIGKILL") => Promise<void>;
 }

@@ -1,11 +1,11 @@
 // The peers that the judge impersonates in order to test a user's node, and their links to that node. By default a fake peer answers PINGs, and
-// otherwise sends only what a check asks it to send. Everything that happens on a link is recorded in the transcript (conversation.ts).
+// otherwise sends only what a check asks it to send. What happens on a link is recorded in the transcript (conversation.ts).
 import { attempt } from "../../common/attempt.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../../protocol/messages/parse.ts";
 import { type Conversation, type Entry, messageOf } from "./conversation.ts";
 import type { Connection, TrialDependencies } from "./dependencies.ts";
 
-/** A longer line closes its link, so that a node cannot fill the judge's memory. */
+/** A longer line closes its link, so that an endless line cannot fill the judge's memory. */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
 /** A peer's msg_ids start at its id times this. So they rarely collide, and a node that ignores the originator of an id fails only the check for that. */

@@ -1,6 +1,6 @@
 // `gimps-node judge`: a black-box conformance test for a node that a user has written, in any language. The rules are listed in checks.ts. They are
 // grouped into trials: test scenarios (levels/) that run in parallel, each against its own copy of the node, over TCP.
-// Whatever the node does, each trial ends within a fixed time and leaves no process running.
+// Whatever the node does, each trial ends within a fixed time, and then stops its copy of the node.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,7 +49,7 @@ interface JudgeOptions extends Omit<TrialOptions, "firstPort"> {
 
 export interface Verdict {
 	readonly checks: readonly (Check & { readonly id: CheckId; readonly outcome: Outcome })[];
-	/** The processes of the trials in which a check did not pass. */
+	/** The processes of the trials in which a check did not pass, not counting the invariants. */
 	readonly failedNodes: readonly NodeUnderTest[];
 }
 

@@ -60,7 +60,7 @@ const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[
 	["unknown-fields", 1, (link) => writeLines(link, `${pingJson(link, { colour: "blue", size: [1, { two: 2 }] })}\n`)],
 ];
 
-/** Some of these are traps in common languages: the empty string is falsy, and every JavaScript object has a "constructor". */
+/** Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript object has a "constructor". */
 const UNKNOWN_TYPES = ["HOLIDAY", "", "ping", "constructor", "__proto__"] as const;
 
 const FIELDS = ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"] as const;
