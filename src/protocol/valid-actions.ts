@@ -15,7 +15,8 @@ export function callRespond(respond: Respond, state: State, message: Message): r
 	const actions: unknown = respond(state, Object.freeze({ ...message }));
 	if (actions instanceof Promise) throw new Error("it returns a promise: it must not be async");
 	if (!Array.isArray(actions)) throw new Error(`it returns ${formatValue(actions)}, not a list of actions`);
-	return actions.map((action: unknown) => parseAction(action, message));
+	// Unlike map(), Array.from() does not skip the holes in a list such as [a, , b].
+	return Array.from(actions, (action: unknown) => parseAction(action, message));
 }
 
 /** Adds advice to the message of an error that the function threw, if the error came from modifying the frozen message. */

@@ -95,6 +95,14 @@ it.each(unsound)("%s is not a valid answer, and none of its actions is done", (_
 	expect(faults).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
 });
 
+it("a hole in the list of actions, as a doubled comma leaves it, is not a valid answer", () => {
+	const faults: object[] = [];
+	const actions = [{ do: "remember" }];
+	actions[2] = { do: "remember" };
+	expect(guarded((() => actions) as Respond, "mine.ts", (fault) => faults.push(fault))(state, ping)).toEqual([]);
+	expect(faults).toEqual([{ at: "mine.ts", reason: "undefined is not an action" }]);
+});
+
 it("the same mistake is logged once, although the messages differ", () => {
 	const faults: object[] = [];
 	const respond = guarded(
