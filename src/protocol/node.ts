@@ -136,7 +136,7 @@ export class Node {
 		if (isFirst) this.#greet(now, link, message);
 	}
 
-	/** An invalid line is penalised, with one exception: a newer version may have changed a message of the shared search. That counts as an unknown type. */
+	/** An invalid line is a protocol violation, except for a message of the shared search from a peer with a newer version: that counts as an unknown type. */
 	#onInvalidLine(now: number, link: PeerLink, { fault, unread }: Extract<Received, { readonly kind: "fault" }>): void {
 		const isPeerNewer = (link.version ?? 0) > SHARED_VERSION;
 		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type)) return this.links.penalise(now, link, fault);
@@ -346,7 +346,7 @@ export class Node {
 		this.base.handle(-Infinity, { type: "verdict", claim: message ?? substitute, verdict: isTested ? "prime" : "known" });
 	}
 
-	/** Restores the initial state, except for the message counter, the verified exponents and the peers' penalty points. */
+	/** Starts over without links, learned peers, claims or a largest prime. Keeps the message counter, the verified exponents and the penalty points. */
 	#reset(now: number): void {
 		this.#postponed = [];
 		this.#toBase(now, { type: "reset" });

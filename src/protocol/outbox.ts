@@ -1,7 +1,7 @@
 // Turns the messages that node.ts wants sent into "send" outputs: it picks the link to each peer, applies the rate limit for forwarding, and adapts the
 // message to what the peer understands.
 // It also introduces peers to each other. In the base protocol a node learns of a distant one only by receiving a PRIME that it originated, and new primes
-// are rare. So this node stores one PRIME from each peer and replays some of these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
+// are rare. So this node stores at most one PRIME per peer and replays some of these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
 import type { SharedPayload } from "../search/payloads.ts";
 import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";

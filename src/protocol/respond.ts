@@ -32,7 +32,7 @@ export interface State {
 	readonly id: number;
 	/** The ids of its peers. */
 	readonly peers: readonly number[];
-	/** The largest exponent known. */
+	/** The exponent of the largest prime that the node has accepted. */
 	readonly biggest_prime: number;
 	/** The id of the node that found it. */
 	readonly biggest_prime_sender: number;

@@ -67,15 +67,15 @@ function rewriteLiteral(tokens: string[], { opening, itemStarts, commas }: Brack
 }
 
 /**
- * If the source is a complete node.py of the original exercise, blanks out its Flask server and its timers, which gimps-node replaces. Only the top-level
- * functions without a decorator remain.
+ * If the source imports flask, as a complete node.py of the original exercise does, blanks out everything except the top-level functions without a
+ * decorator. That removes its web server and its timers, which gimps-node replaces.
  */
 export function withoutServer(source: string): string {
 	if (!/^(?:from|import) flask\b/m.test(source)) return source;
 	let isKept = false;
 	let isDecorated = false;
 	const lines = source.split("\n").map((line) => {
-		// An unindented line starts a new top-level statement, unless it is a comment or the closing parenthesis of a multi-line def.
+		// An unindented line is taken to start a new top-level statement, unless it is a comment or the closing parenthesis of a multi-line def.
 		if (/^[^\s#)]/.test(line)) {
 			isKept = line.startsWith("def ") && !isDecorated;
 			isDecorated = line.startsWith("@");

@@ -1,5 +1,5 @@
 // The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes in the mode "alone" use it for
-// everything; the shared search uses it for the exponents that are too small to share. Several exponents are tested at the same time, but a prime is
+// everything; the shared search uses it for the exponents that are too small to share. Several exponents may be tested at the same time, but a prime is
 // reported only after all smaller exponents are done.
 import { candidatesAbove, LARGEST_EXPONENT } from "./exponents.ts";
 import { claimsPrime } from "./record.ts";

@@ -1,5 +1,5 @@
 // Number theory for choosing exponents. The main part is the quick check: 2^p - 1 can only be prime if p is prime and 2^p - 1 has no small factor of the
-// form 2kp + 1. The check never rules out a prime, and takes about 2 us for an exponent that the engine can test, and about 1 ms for the largest safe integers.
+// form 2kp + 1. It never rules out a Mersenne prime. It takes about 2 us for an exponent that the engine can test, up to 1 ms for the largest safe integers.
 // The file also has a primality test for exponents, a Lucas-Lehmer test for small ones, the check of a factor, and the list of known Mersenne primes.
 
 /** The largest exponent that the engine's transforms can test. */
@@ -23,7 +23,7 @@ export function failsQuickCheck(exponent: number): boolean {
 	return !isPrime(exponent) || hasSmallFactor(exponent);
 }
 
-/** The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and eight times as long at twice that exponent. */
+/** The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and up to eight times as long at twice that exponent. */
 export function passesLucasLehmer(exponent: number): boolean {
 	const number = (1n << BigInt(exponent)) - 1n;
 	let s = 4n;
@@ -140,7 +140,7 @@ const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 	82_589_933, 136_279_841,
 ]);
 
-/** GIMPS has tested every exponent up to this Mersenne prime at least twice, so the list is complete up to here. */
+/** GIMPS has checked every exponent up to this one and verified the results, so the list is complete up to here. */
 export const KNOWN_LIST_COMPLETE_TO = 74_207_281;
 
 export function isKnownMersenne(exponent: number): boolean {

@@ -52,7 +52,7 @@ export class PeerLink extends Liveness {
 		return true;
 	}
 
-	/** Returns false if the rate limit is exceeded. There is one limit for each received type, and one for the messages that this node forwards. */
+	/** Returns false if the rate limit is exceeded. Received types are counted separately, and so are the messages that this node forwards. */
 	takeToken(now: number, type: MessageType | "forward", rate: Rate): boolean {
 		if (!this.#buckets.has(type)) this.#buckets.set(type, new TokenBucket(now, rate));
 		return this.#buckets.get(type)!.take(now);

@@ -136,7 +136,7 @@ export class TcpAddresses {
 		return addresses;
 	}
 
-	/** Chooses all configured candidates, then learned ones until there are enough links. Each node is dialled at only one address at a time. */
+	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time. */
 	#choose(now: number, candidates: readonly Entry[], wantedLinks: number): string[] {
 		const addresses: string[] = [];
 		const active = this.#where(({ state }) => state !== "idle");

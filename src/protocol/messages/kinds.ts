@@ -1,5 +1,5 @@
 // All message types: PING, PONG and PRIME of the base protocol, and this program's extensions (docs/EXTENSIONS.md). To add a type, add a member to
-// AnyMessage and a row to KINDS. The compiler then points to the places that must handle it: readers.ts and ../node.ts.
+// AnyMessage and a row to KINDS, and handle it in readers.ts and ../node.ts. A type of the shared search must also be listed in isSharedType().
 import type { SharedPayload } from "../../search/payloads.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Envelope, Prime, Probe } from "../base/messages.ts";
@@ -26,7 +26,7 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: true },
-	// A RESULT carries batches of signed results that come from the database, so they are already stored.
+	// A RESULT need not wait: it carries batches of signed results from the database, or two batches that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 

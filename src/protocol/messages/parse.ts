@@ -53,7 +53,7 @@ const CLOSE_BRACE = 125;
 
 // Hints for people who write a node of their own: the most common mistakes, for the log and the judge. They never change how a line is parsed.
 
-/** Patterns of invalid lines, the most likely first. The texts are public: they are the values of the log field `hint`. */
+/** Patterns of invalid lines; the first match counts. The texts are public: they are the values of the log field `hint`. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
 	[/^[A-Z]+ \S+ HTTP\/\d/, "it speaks HTTP; here a line of JSON goes over TCP"],
 	[/^HTTP\/\d/, "it answers in HTTP; here a line of JSON goes over TCP"],

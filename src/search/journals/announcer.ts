@@ -1,7 +1,7 @@
 // Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has grown here. A journal is the signed log of one key's
 // results, and its head is its last batch. Two methods from A. Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987) are combined:
 // - Gossip: new heads are announced to a few random partners soon after they change.
-// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which reveals whatever the gossip has missed.
+// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which reveals gaps that the gossip has left in them.
 import { MAX_HEADS_PER_MESSAGE } from "../limits.ts";
 import { type Have, type Head, headOf, SHARED_VERSION } from "../payloads.ts";
 import type { Journal } from "../shared/events.ts";
@@ -105,7 +105,7 @@ export class Announcer {
 		this.#sendHeads(partner, untrusted);
 	}
 
-	/** Sends the checksum, together with the head of this node's journal and the known forks. */
+	/** Sends the checksum, together with the head of this node's journal and the latest known forks. */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
 		const { own, checksum } = this.#journals.table;
 		for (const partner of to) partner.sentChecksum = checksum;

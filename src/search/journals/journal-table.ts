@@ -5,13 +5,13 @@ import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
 import type { Journal, TrustLevel } from "../shared/events.ts";
 
-/** The quota of all untrusted keys together: a million records. */
+/** The quota of all untrusted keys together: about a million records. */
 const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
-/** The quota of one untrusted key: enough for all known factors of exponents below 200 million. */
+/** The quota of one untrusted key: roughly two million imported factors. */
 const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
 /** Up to this size the journal of a trusted key may grow at any speed: a million records, for which a thousand processors need days. */
 const UNTHROTTLED_BYTES_PER_KEY = 64 * 1_048_576;
-/** The same for all trusted keys together: everything that can be known about exponents below 200 million. */
+/** The same for all trusted keys together: roughly a factor or a residue for every candidate exponent below 200 million. */
 const UNTHROTTLED_BYTES = 256 * 1_048_576;
 /**
  * Beyond either size, a trusted journal may grow by about one single-record batch per second. No machine produces more at such high exponents. Unlike a

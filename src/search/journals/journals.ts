@@ -16,7 +16,7 @@ import { Writer } from "./writer.ts";
 
 interface Dependencies extends Pick<PartDependencies, "ask" | "hash" | "random" | "sign"> {
 	readonly emit: (output: JournalsOutput) => void;
-	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted first. */
+	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted before confirmed ones. */
 	readonly isConfirmed: (journal: Journal) => boolean;
 }
 

@@ -9,7 +9,7 @@ const QUIET_PERIOD_MS = 15_000;
 /** How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time for a batch. */
 const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
-/** How long to wait for the first peer. A peer that has lost its TCP link to this node waits up to about 30 s before it dials again. */
+/** How long to wait for the first peer. A peer that is still redialling this node over TCP waits up to about 30 s between dials. */
 const FIRST_PEER_TIMEOUT_MS = 40_000;
 
 export class Recovery {

@@ -106,7 +106,7 @@ export interface Effect {
 	/**
 	 * first: there is no other result to compare it with.
 	 * compared: it agrees with or contradicts the result of another key.
-	 * duplicate: it was not stored, because the key has published the same result, or two smaller residues, before.
+	 * duplicate: it was not stored, because the key has already published this residue or two smaller ones; or it is the key's second factor.
 	 * irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is too small to share and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";

@@ -112,7 +112,7 @@ export class ExponentStates {
 		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
 	}
 
-	/** Whether a factor or a trusted residue has made further tests of the exponent unnecessary. */
+	/** Whether a published factor or a trusted residue has made further tests of the exponent unnecessary. */
 	hasResult(exponent: number): boolean {
 		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
 	}

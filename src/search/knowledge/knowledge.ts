@@ -130,7 +130,7 @@ export class Knowledge {
 		return frontier === null ? [] : this.states.gaps(frontier, this.#to, limit);
 	}
 
-	/** The highest exponent of the search that is resolved by a result; null if there is none. */
+	/** The highest exponent up to the end of the range that is resolved by a result; null if there is none. */
 	get highest(): number | null {
 		return this.states.highestResolved(this.#to);
 	}
