@@ -48,12 +48,16 @@ const SPREADSHEET_ENTRY = /^(\[Content_Types\]\.xml|mimetype|content\.xml|Index\
 
 async function* zipEntries(path: string): AsyncGenerator<ListFile> {
 	const { openPromise } = await import("yauzl");
-	const archive = await openPromise(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
-	for await (const entry of archive.eachEntry()) {
-		if (SPREADSHEET_ENTRY.test(entry.fileName))
-			throw new StorageError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
-		if (!entry.fileName.endsWith("/"))
-			yield { name: `${path}: ${entry.fileName}`, lines: linesOf(path, await archive.openReadStreamPromise(entry)) };
+	try {
+		const archive = await openPromise(path);
+		for await (const entry of archive.eachEntry()) {
+			if (SPREADSHEET_ENTRY.test(entry.fileName))
+				throw new StorageError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
+			if (!entry.fileName.endsWith("/"))
+				yield { name: `${path}: ${entry.fileName}`, lines: linesOf(path, await archive.openReadStreamPromise(entry)) };
+		}
+	} catch (error) {
+		throw error instanceof StorageError ? error : unreadable(path, error as Error);
 	}
 }
 

@@ -167,6 +167,15 @@ describe("a file", () => {
 		await expect(linesOf(Buffer.from(ZIP, "base64").subarray(0, 60))).rejects.toThrow(/^cannot read .*list: /);
 	});
 
+	it("in zip format is reported as unreadable if its directory is damaged or its compression method is unknown", async () => {
+		// The offsets of the signature and of the compression method in an entry of the directory.
+		for (const offset of [0, 10]) {
+			const zip = Buffer.from(ZIP, "base64");
+			zip[zip.indexOf("PK\u0001\u0002") + offset] = 12;
+			await expect(linesOf(zip)).rejects.toThrow(/^cannot read the list: /);
+		}
+	});
+
 	it("in zip format can contain several lists", async () => {
 		const path = join(folder, "two.zip");
 		writeFileSync(path, Buffer.from(ZIP, "base64"));
