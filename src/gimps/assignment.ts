@@ -4,7 +4,7 @@
 //
 // has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend on the keyword. The kinds of work
 // are primality tests (LL, PRP), searches for factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of another
-// user's test. It reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
+// user's test. The parser reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 

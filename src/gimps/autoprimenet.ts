@@ -86,7 +86,7 @@ export class AutoPrimeNet {
 		this.#background = keepRunning();
 	}
 
-	/** Sends all results and fetches work, once. Returns false if the server stays busy or unreachable. Rejects with EngineError if the options are wrong. */
+	/** Sends all results and fetches work, once. Returns false if all attempts fail, as with a busy server. Rejects with EngineError if the options are wrong. */
 	async exchange(): Promise<boolean> {
 		this.#stopped = new AbortController();
 		const { signal } = this.#stopped;
@@ -102,7 +102,7 @@ export class AutoPrimeNet {
 		}
 	}
 
-	/** Runs AutoPrimeNet and returns its exit code, if it has one. It ignores requestWork() for this many seconds; with 0, it exits after one exchange. */
+	/** Runs AutoPrimeNet and returns its exit code, if it has one. The child ignores requestWork() for this many seconds, or always if that is 0. */
 	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
 		const { folder, flags, log } = this.#options;
 		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));

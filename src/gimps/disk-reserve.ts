@@ -1,4 +1,4 @@
-// Copes with a full disk. Until a result is written it exists only in memory, and weeks of work would be lost with the process. So a file of random
+// Copes with a full disk. Until a result is written, it may exist only in memory, and would then be lost with the process. So a file of random
 // bytes reserves some space, and is deleted when a write fails. If that is not enough, the write is retried until the user frees space.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";

@@ -1,7 +1,7 @@
 // Does the work that one line of worktodo.txt asks for (an assignment), and records its results in the folder. The workers in workers.ts call runJob().
 //
 // A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings that verify another user's proof),
-// or for a primality test. A factor makes a test unnecessary, so the searches that its line leaves open are done first. If a test finds a prime, the
+// or for a primality test. A factor makes a test unnecessary, so the searches that a test's line leaves open are done first. If a test finds a prime, the
 // result is written at once, and the folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
 import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofOptions, TestResult, WorkOptions } from "../engine/engine.ts";
 import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
@@ -118,7 +118,7 @@ function factor(job: Job, search: FactorSearch): Promise<FactorResult> {
 	return job.compute((options) => job.engine.factor(job.assignment.exponent, search, options));
 }
 
-/** Records a result in the folder. With null, only removes the line. */
+/** Records a result in the folder. With null, the line is removed without a result. */
 async function record({ assignment, folder, onResult }: Job, result: GimpsResult | null, options: RecordOptions = {}): Promise<void> {
 	const withId: GimpsResult | null = result && { ...result, aid: serverId(assignment) };
 	let isReported = false;

@@ -20,7 +20,7 @@ export interface GimpsResultOptions {
 	readonly aid?: string | undefined;
 }
 
-/** A result line. Its `status` is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined fields are left out of the JSON. */
+/** A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined fields are left out of the JSON. */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
 export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}): GimpsResult {
@@ -115,7 +115,7 @@ interface TrialFactoringResult extends GimpsResult {
 	readonly os: typeof OPERATING_SYSTEM;
 }
 
-/** Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined it. The empty fields belong to other kinds of work. */
+/** Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined it. Fields that our lines do not have stay empty. */
 function withChecksum(line: GimpsResult): GimpsResult {
 	const { exponent, factors = [], bitlo, bithi, rangecomplete, program, os, timestamp } = line as TrialFactoringResult;
 	const search = [exponent, "TF", factors.join(), "", bitlo, bithi, Number(rangecomplete), "", ""];

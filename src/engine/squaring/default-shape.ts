@@ -38,7 +38,7 @@ function bestRowStages({ columnStages, rowStages, oddRadix }: Shape, isAvx512: b
 	const stages = columnStages + rowStages;
 	if (stages <= 4) return stages;
 	const max = isAvx512 && !fitsCache ? 5 : 6;
-	// With AVX-512, one stage is left for the columns. Otherwise two are, if the rows still get 4 (5 if the shape has an extra stage of odd radix).
+	// With AVX-512, at least one stage is left for the columns. Otherwise at least two are, if the rows still get 4 (5 with a stage of odd radix).
 	const wanted = isAvx512 ? stages - 1 : Math.max(stages - 2, oddRadix > 1 ? 5 : 4);
 	return Math.min(wanted, max);
 }

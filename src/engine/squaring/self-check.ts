@@ -13,14 +13,14 @@ import { LaneSquarer } from "./transform-squarer.ts";
 
 /** The length of a short transform that every kernel supports. */
 const SHORT_LENGTH = 256;
-/** Two squarings, because the first of a call takes another code path: it checks the rounding of all words, and later ones only of a part. */
+/** Two squarings, because they take different code paths: a new squarer's first checks the rounding of all words, and its second only of a part. */
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
 const BITS_PER_WORD = 19;
 /** A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4. Coefficient 1 is stored in slot 0, and -1 discards one. */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
 
-/** A list of kernels, probably the fastest first. A kernel drops out when it fails a check. Each check takes a few milliseconds. */
+/** A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check usually takes a few milliseconds. */
 export class TrustedKernels {
 	readonly #candidates: readonly KernelName[];
 	readonly #reasons: readonly string[];
@@ -64,7 +64,7 @@ export class TrustedKernels {
 	}
 }
 
-/** Puts the kernel that the user chose first. The others remain for lengths that it does not support. Throws EngineError if it is unusable. */
+/** Moves the kernel that the user chose to the front of the list. The others remain as fallbacks. Throws EngineError if it is unusable. */
 export function chosenFirst(
 	choice: KernelChoice,
 	{ kernels, refused }: { readonly kernels: readonly KernelName[]; readonly refused: readonly string[] },
@@ -78,7 +78,7 @@ export function chosenFirst(
 	throw new EngineError([`--kernel ${choice} cannot be used here`, ...reasons].join("; "));
 }
 
-/** The smallest shape that runs the same code as this one. Checking that instead is much faster. */
+/** The smallest shape with the same codePathKey() as this one. Checking that instead is much faster. */
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathKey(shape);
 	// Starts at the length that has the same first stages and a single stage of radix 4 (transform/shape.ts). Each further one multiplies it by 4.
@@ -88,10 +88,10 @@ function smallestEquivalent(shape: Shape): Shape {
 	}
 }
 
-/** Rows with one or two stages have separate code (short-rows.ts). All longer rows share theirs. */
+/** Rows with one or two stages can have separate code (short-rows.ts). The check treats all longer rows alike. */
 const LONG_ROW_STAGES = 3;
 
-/** Two shapes with the same key run the same code. */
+/** Two shapes with the same key run the same code, except for a branch that splits rows too long for the first-level cache (row-pass.ts). */
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;
 	const rows = Math.min(rowStages, LONG_ROW_STAGES);
@@ -104,8 +104,8 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 	const slots = 2;
 	const residueCount = shape.independentLanes ? shape.lanes : 1;
 	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, slots));
-	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". These shifts put it into an odd word of the number in the first squaring, and an even one
-	// in the second. Both are far from word 0, whose roots of unity are all 1.
+	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". In lane 0, these shifts put it into an odd word of the number in the first squaring, and
+	// an even one in the second. Both are far from word 0, whose roots of unity are all 1.
 	const oddWord = 2 * Math.floor(shape.length / 5) + 1;
 	const shifts = references.map((_, lane) => Math.ceil((BITS_PER_WORD * oddWord) / 2) + lane);
 	// The start value is a power of 3 with almost as many bits as fit. Its bits have no pattern.
@@ -125,7 +125,7 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 		for (const tested of [squarer, ...references]) {
 			tested.raise(Uint8Array.of(1, 0));
 			tested.keep(0);
-			// The work happens only while iterating.
+			// The kernel does the work only while its result is iterated.
 			if (multipliesPolynomials) void [...tested.multiplyPolynomials([0, 0], [0, 0], RESULT_SLOTS)];
 			tested.multiplyByKept(0);
 			tested.keep(1);

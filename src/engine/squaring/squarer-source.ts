@@ -29,7 +29,7 @@ export interface RunError {
 interface IntendedUse {
 	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
 	readonly iterations?: number;
-	/** Called regularly during a measurement, which ends if this rejects. */
+	/** Called regularly while a measurement runs in another thread, as it does for large exponents. The measurement ends if this rejects. */
 	readonly pause: Pause;
 	/** The number of slots, which store other residues to multiply by. Default: 0. */
 	readonly slots?: number;
@@ -62,7 +62,7 @@ const MAX_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as c
 /** More slots would save almost no time. */
 const MAX_SLOTS = 5_000;
 
-/** What to create. Without `kernel`, the fastest one is used. */
+/** What to create. Without `kernel`, #settingsFor() chooses one. */
 interface SquarerSpec {
 	readonly length: number;
 	readonly slots: number;
@@ -73,7 +73,7 @@ interface SquarerSpec {
 interface SquarerSourceOptions {
 	readonly threads: number;
 	readonly kernels: TrustedKernels;
-	/** Whether the user chose the first kernel by its name. The others are then not measured. */
+	/** Whether the user chose the first kernel by its name. The others are then measured only for lengths that it does not support. */
 	readonly isNamed?: boolean;
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
@@ -163,7 +163,7 @@ export class SquarerSource {
 		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) return new BigIntSquarer(exponent, slots);
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
-		// Only WebAssembly kernels support all lengths, so machine code is never the second choice.
+		// The second choice is a WebAssembly kernel, because each of these supports all lengths.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
 		return this.#create(exponent, { length: isNextKernel ? length : nextLength(length), slots, coefficients, kernel: other });

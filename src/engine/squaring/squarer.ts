@@ -26,7 +26,7 @@ export interface Squarer {
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;
-	/** Returns a copy of x, much faster than read(). To avoid an allocation, it may overwrite `reusable`, an earlier copy that is no longer needed. */
+	/** Returns a copy of x; with a transform this is much faster than read(). It may overwrite `reusable`, an earlier copy, to avoid an allocation. */
 	save(reusable?: Digits): Digits;
 	restore(digits: Digits): void;
 	/** Converts another residue without changing x. This is fast for small numbers. */
@@ -48,14 +48,14 @@ export interface Squarer {
 	readonly coefficients: number;
 	/**
 	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n = result.length must be a value of polynomialLength(). The
-	 * arrays list slot numbers; -1 stands for zero, or for a result that is not needed. The work happens only as the caller iterates: each step yields
-	 * the share of the work that it did.
+	 * arrays list slot numbers; -1 stands for zero, or for a result that is not needed. The caller must iterate to the end, because a transform does
+	 * the work only then. Each step yields its share of the work.
 	 */
 	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
 	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
 	/** Returns and resets the largest rounding error: the distance of a result from an integer, 0 to 0.5. It is 0 for BigInt. */
 	takeRoundOff(): number;
-	/** Frees threads and memory. It may be called more than once. */
+	/** Ends the helper threads, if any. It may be called more than once. */
 	close(): void;
 }

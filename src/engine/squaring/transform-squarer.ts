@@ -100,7 +100,7 @@ export class TransformSquarer extends Transform implements Squarer {
 export class LaneSquarer extends Transform {
 	readonly exponents: readonly number[];
 
-	/** There must be one exponent for each independent lane of the shape. */
+	/** There must be one exponent for each lane if the shape has independent lanes, and otherwise just one. */
 	constructor(settings: Omit<TransformSettings, "threads">) {
 		const { exponents, shape } = settings;
 		const count = shape.lanes / shape.lanesPerResidue;

@@ -29,7 +29,7 @@ const MIN_CPU_SHARE = 0.88;
 /** A new result replaces the earlier one only if it takes less than this share of its time. Otherwise, equally fast shapes would alternate. */
 const IMPROVEMENT_RATIO = 0.97;
 
-/** This blocks the thread: for less than a second with small exponents, and for several seconds with the largest. */
+/** This blocks the thread: for less than a second with small exponents, and for several seconds or more with the largest. */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
 	let best: PlanEntry | undefined;
@@ -73,7 +73,7 @@ export function timeSquarer(squarer: Squarer, ms: number, totals = { wallMs: 0, 
 		totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;
 		return tookMs / count;
 	};
-	// The first squaring starts the helper threads, if any, so it is not timed.
+	// The first squaring waits for the helper threads, if any, to start, so it is not timed.
 	squarer.square(1);
 	let latestMs = timeRun(1);
 	const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);

@@ -1,4 +1,4 @@
-// Everything that a compute process does to test one number 2^p - 1: it searches for a factor, runs the primality test from the start or from a save
+// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the primality test from the start or from a save
 // (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an apparent
 // prime is confirmed by a second, independent LL run, with a longer Fourier transform if it uses one.
 import {
@@ -108,7 +108,7 @@ export class ExponentTest {
 		// An earlier request may have stored residues for a proof that is no longer wanted.
 		if (this.#prover === undefined && this.#isFullTest && this.#kind === "PRP" && dataDir !== null)
 			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
-		// The final save of a long test or an unconfirmed prime stays on disk, so that its result cannot be lost.
+		// The final save of a long test or an unconfirmed prime stays on disk, so that its result survives a crash.
 		if (result.seconds < SHORT_TEST_SECONDS && !isUnconfirmed) for (const store of this.#stores) await store.remove();
 		if (factorFirst && this.#isFullTest) await factoring.removeProgress(exponent);
 		return { ...result, ...(proof === undefined ? {} : { proof }), ...(isUnconfirmed ? { isUnconfirmed } : {}) };
@@ -165,7 +165,7 @@ export class ExponentTest {
 		const last = sequence.result();
 		const { transformLength } = sequence.squarer;
 		const result = residueResult(last, { exponent, kind, iterations, transformLength, ...history });
-		// Saves the final state if it would be expensive to lose: after a long test, or for a prime that awaits confirmation.
+		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent prime.
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
 		sequence.squarer.close();
 		return { result, residue: last.residue };

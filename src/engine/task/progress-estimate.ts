@@ -8,7 +8,7 @@ const MEASURED_SHARE = 1 / 50;
 export class ProgressEstimate {
 	readonly #exponent: number;
 	readonly #onOverall: (progress: OverallProgress) => void;
-	/** The expected duration of each stage, in order. Measurements do not change these weights, so the completed share does not jump back. */
+	/** The expected duration of each stage, in order. Measurements do not change these weights, so they cannot make the completed share jump back. */
 	readonly #expectedSeconds: Map<Stage, number>;
 	/** The point from which the speed of the current stage is measured: its first update, or its start if it was resumed. */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
@@ -26,7 +26,7 @@ export class ProgressEstimate {
 
 	/** Reports the overall progress, given the completed share of this stage (0 to 1). */
 	update(stage: Stage, done: number): void {
-		// The confirmation of a prime is not planned in advance. It takes as long as the test before it.
+		// The confirmation of a prime is not planned in advance. It is expected to take as long as the test before it.
 		if (!this.#expectedSeconds.has(stage)) this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
 		if (this.#baseline?.stage !== stage) this.#baseline = { stage, done, at: now() };
 		const stages = [...this.#expectedSeconds.keys()];

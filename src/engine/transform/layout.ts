@@ -106,7 +106,7 @@ type Table = keyof ReturnType<typeof tableSizes>;
 
 export type TableViews = ReturnType<typeof viewTables>;
 
-/** Returns a typed array for each table in the kernel's memory. All but three hold doubles. */
+/** Returns a typed array for each table in the kernel's memory. All but three are Float64Arrays. */
 export function viewTables(buffer: SharedArrayBuffer, shape: Shape, { tables }: Layout) {
 	const sizes = tableSizes(shape);
 	return {

@@ -9,7 +9,7 @@ import { PRODUCT_BYTES, type ThreadFields } from "./layout.ts";
 import { root } from "./roots.ts";
 
 /**
- * The kinds of work items. `convolve` does one of CONVOLVE_PARTS equal shares of the FFT work, and `carry` then completes one coefficient of the result.
+ * The kinds of work items. `convolve` does one of CONVOLVE_PARTS shares of the FFT work, and `carry` then completes one coefficient of the result.
  * `multiplySlots` does both for a plain product of two residues. The numbers are negative, to differ from the kernel's OPERATION.
  */
 export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
@@ -17,7 +17,7 @@ export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3
 /** A command for all threads. `count` is the number of iterations or, for polynomials, of coefficients. The two addresses serve multiplications (transform.ts). */
 export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
-/** Runs one work item with this thread's kernel. `fields` are this thread's initial values, which are restored after temporary changes. */
+/** Runs one work item with this thread's kernel. `fields` are this thread's initial values; all but `multiplier` are restored after a change. */
 export function runPolynomialItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArrayBuffer, command: Command, item: number): void {
 	const [operation, count] = command;
 	const resultSlot = (descriptor: number, entry: number): number =>

@@ -81,7 +81,7 @@ export const MAX_LENGTH = 2 ** 24;
 /** The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones are no faster than the next longer length. */
 const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
-/** All lengths, in ascending order. WebAssembly kernels support each of them, and machine code most. */
+/** All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of the shortest. */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);

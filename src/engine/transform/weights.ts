@@ -80,7 +80,7 @@ function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents:
 	}
 }
 
-/** Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is big. Short transforms also store each word's weight. */
+/** Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is big. Also fills `wordWeights`, if the shape has it. */
 function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns } = shape;
 	// With 8 lanes the kernel uses a flag byte as a mask. Otherwise it is an index into a table, and is stored multiplied by FLAG_STEP.

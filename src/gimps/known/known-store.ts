@@ -71,7 +71,7 @@ export class KnownStore {
 		return existsSync(pathIn(dataDir));
 	}
 
-	/** Imports a list in one transaction, and reports errors of the database as StorageError. time: Unix seconds. */
+	/** Imports a list in one transaction, and throws StorageError if the database is damaged or unusable. time: Unix seconds. */
 	async add(name: string, time: number, facts: AsyncIterable<Fact>): Promise<void> {
 		try {
 			this.#database.exec("BEGIN IMMEDIATE");

@@ -20,7 +20,7 @@ export interface Fact {
 	readonly kind?: "LL" | "PRP";
 }
 
-/** A fact, or what is wrong with the line. Null for lines that are skipped: headings, unwanted exponents, and kinds of work that this program ignores. */
+/** A fact, or what is wrong with the line. Null for lines that are skipped, such as headings, unwanted exponents, and kinds of work that this program ignores. */
 type ParsedLine = Fact | "false factor" | "not understood" | null;
 
 /** The index of each column by its name, reduced to lower-case letters and digits. */
@@ -85,7 +85,7 @@ export class ListParser {
 		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
-	/** Exponents are ignored unless they are prime, in the constructor's range, and small enough for this program. */
+	/** Exponents are ignored unless they are odd primes, in the constructor's range, and small enough for this program. */
 	readonly #isWanted = (exponent: number): boolean =>
 		exponent >= Math.max(3, this.#from) && exponent <= Math.min(this.#to, LARGEST_EXPONENT) && isPrime(exponent);
 }
