@@ -128,7 +128,7 @@ export class Transport {
 		this.#links.get(link)?.hangUp(reason);
 	}
 
-	/** Refuses new connections from the host until performance.now() reaches untilMs. Existing links stay. */
+	/** Refuses new connections from the host until performance.now() reaches untilMs. Existing links stay. By default this machine is exempt. */
 	ban(host: string, untilMs: number): void {
 		this.#gate.ban(host, untilMs);
 	}

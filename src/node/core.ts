@@ -1,5 +1,5 @@
 // The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the protocol (`node`) and the search for primes: it routes each
-// input to the one that handles it, passes outputs that are meant for the other one across, and returns the remaining outputs to the caller.
+// input to one or both of them, passes outputs that are meant for the other one across, and returns the remaining outputs to the caller.
 // events.ts lists the inputs and outputs, and driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
@@ -39,7 +39,7 @@ export class Core {
 		return this.shared?.isDone ?? this.alone?.isDone ?? false;
 	}
 
-	/** Whether the exponent needs no further test, as far as this node knows. */
+	/** Whether the exponent is known to need no further test. A node that searches alone knows this only while its search is running. */
 	isResolved(exponent: number): boolean {
 		return this.shared?.evidence.isResolved(exponent) ?? exponent <= (this.alone?.above ?? 0);
 	}
@@ -98,7 +98,7 @@ export class Core {
 		for (const output of this.shared?.handle(now, input) ?? this.alone?.handle(input) ?? [])
 			switch (output.type) {
 				case "found":
-					// As in the base protocol, a prime is announced at once, and the node pauses before it searches again.
+					// As in the base protocol, a prime is announced at once, and the node normally pauses before it searches again.
 					this.#toNode(now, { ...output, isOutOfOrder: this.shared !== null && output.exponent >= MIN_SHARED_EXPONENT });
 					if (!this.node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
 					break;

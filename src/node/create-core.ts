@@ -1,5 +1,5 @@
 // Builds the core of a node that searches for primes, alone or together with its peers. The daemon calls createCore() and adds its own driver. A node without
-// a file system, such as one in a browser tab, calls startNode():
+// a file system, such as one in a browser tab, can call startNode():
 //
 //	const { core, driver } = startNode(options, { random, hash, sign, ..., clock, connections, engine, signatures, observer });
 //	socket.onopen = () => driver.feed({ type: "opened", opened: { link: 1, direction: "dialled", address, host, loopback: false } });

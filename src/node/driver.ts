@@ -2,7 +2,7 @@
 //
 //	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
 //
-// What differs between these environments is passed in: the clock, and one function for each type of output.
+// What differs between these environments is passed in: the clock, and the functions that perform the outputs.
 // The driver also enforces write-ahead order. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
 // so that peers do not learn of a result that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
@@ -113,7 +113,7 @@ export class Driver {
 		this.#dependencies.observer.performed(output, now);
 	}
 
-	/** Sends once all earlier writes have finished. Messages beyond the limit of the queue are dropped, and their number is reported. */
+	/** Sends once all earlier writes have finished. If the queue is full, the message is dropped; after a failure, "keeping-recovered" reports how many were. */
 	#sendAfterRecords(output: Send): void {
 		if (this.#queue.length === 0) this.#send(output, this.#dependencies.clock.now());
 		else if (this.#queue.length < MAX_QUEUE_LENGTH) this.#queue.push(output);

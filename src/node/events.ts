@@ -30,7 +30,7 @@ export type Input =
 	// Signatures
 	| Only<NodeInput, "verified">
 	| Only<SharedInput, "batches-verified" | "leases-verified">
-	// The engine. "verdict" answers "check"; its outcome is the result of the test, which the search can use too, or null if no test was run.
+	// The engine. "verdict" answers "check"; its outcome is a test result that the search can use too, or null if there is none to pass on.
 	| Only<SharedInput, "tested" | "test-failed">
 	| (Only<NodeInput, "verdict"> & { readonly outcome: TestOutcome | null });
 

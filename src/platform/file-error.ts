@@ -24,7 +24,7 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && (error.code === "ENOSPC" || error.code === "EDQUOT");
 }
 
-/** Returns one line that names the path, if it is known. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
+/** Returns one line that names the path or the parent at fault, if known. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { code, message } = error as NodeJS.ErrnoException;
 	if (path === undefined) return message;

@@ -1,4 +1,4 @@
-// Finds the addresses at which other machines can reach this one, for the links and commands that we print for users to pass on.
+// Finds the addresses at which other machines can reach this one, for the URLs and commands that we print for users to pass on.
 import { networkInterfaces } from "node:os";
 import { attempt } from "../common/attempt.ts";
 import { LOOPBACK } from "../common/address.ts";

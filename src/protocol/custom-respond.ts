@@ -35,7 +35,7 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 	base.noteLargest(message);
 }
 
-/** The action "hear": marks the forwarder or the originator as alive. Skips this node itself, and an indirect originator that is forged or finds no room. */
+/** The action "hear": marks the forwarder or the originator as alive. Skips this node, and an indirect originator that may be forged or finds no room. */
 function markSeen(peer: number, message: Message, { id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies): void {
 	if (peer === id) return;
 	const isOriginator = message.msg_type === "PRIME" && peer === message.msg_originator;

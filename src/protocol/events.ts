@@ -10,7 +10,7 @@ import type { AnyMessage, MessageType, SharedMessage } from "./messages/kinds.ts
 import type { Received } from "./messages/parse.ts";
 
 export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
-	/** The node's Ed25519 public key. Null: it signs nothing, and asks no peer for a proof. */
+	/** The node's Ed25519 public key. Null: it signs nothing, and asks no peer to prove its key. */
 	readonly key: string | null;
 	/** HOST:PORT at which others can dial this node. If it is null, they can only guess that its id is its port. */
 	readonly advertise: string | null;
@@ -35,7 +35,7 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
 	readonly respond?: Respond;
 }
 
-/** How a link reaches the other node: directly, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */
+/** How a link reaches the other node: over TCP, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */
 export type LinkPath = "tcp" | "punched" | "relayed";
 
 export type LinkOpened = LinkInfo;
@@ -83,7 +83,7 @@ export type NodeOutput =
 	| { readonly type: "check"; readonly exponent: number }
 	/** Queue the message on each of the links; ignore links that are closed. Messages of one type keep their order on a link. */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
-	/** Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the peer that supplied the address is, if one did. */
+	/** Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the address came from; null if it is configured. */
 	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
 	/** The peer has sent a valid message: allow long lines on the link, and stop waiting for its first message. */
 	| { readonly type: "trust"; readonly link: number }
@@ -93,7 +93,7 @@ export type NodeOutput =
 	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
 	/** Refuse new connections from this host for forMs. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
-	/** A valid message was received. For display only. */
+	/** A valid message was received. For display; the core also tells the search which primes were announced. */
 	| { readonly type: "message-received"; readonly message: AnyMessage; readonly duplicate: boolean }
 	/** Check an Ed25519 signature. Answered by "verified". */
 	| { readonly type: "verify"; readonly id: number; readonly key: string; readonly text: string; readonly sig: string }
@@ -101,7 +101,7 @@ export type NodeOutput =
 	| { readonly type: "linked"; readonly partner: Recipient }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Recipient; readonly message: SharedMessage }
-	/** A message was dropped because the link sent too many of this kind. This is counted, but not penalized. */
+	/** A message was dropped because the link sent too many of this kind, or too many signatures await verification. This is counted, but not penalized. */
 	| { readonly type: "dropped"; readonly link: number; readonly msg_type: MessageType }
 	/** The peer violated the protocol. */
 	| { readonly type: "fault"; readonly link: number; readonly peer: number | null; readonly fault: Fault }
@@ -119,7 +119,7 @@ interface NodeEvents extends Base.Events {
 	};
 	readonly "link-closed": { readonly peer: number; readonly reason: string; readonly faults: number };
 	readonly "dial-failed": { readonly address: string; readonly reason: string };
-	/** The first failure to reach a configured peer since it last answered. */
+	/** The first failure to reach a configured peer. The loss of a peer that was connected is reported as "link-closed" instead. */
 	readonly "peer-missed": { readonly address: string; readonly reason: string };
 	readonly "claim-queued": Base.ClaimFacts & { readonly forwarder: number };
 	/** No longer emitted. It remains defined because its log line is part of the public interface. */

@@ -1,4 +1,4 @@
-// The limits and intervals of the layers around the base protocol, each with the reason for its value. Those of the base protocol itself are in
+// The limits and intervals of the layers around the base protocol, most with the reason for their value. Those of the base protocol itself are in
 // base/limits.ts, and most of those for dialling are in links/*-addresses.ts. A "link" is one connection to a peer.
 import type { Rate } from "../common/token-bucket.ts";
 import { PRIME_TTL } from "./base/limits.ts";
@@ -13,13 +13,13 @@ export const SHORT_LINE_LENGTH = 120;
 
 /** A new link is closed if no valid message arrives within this time. */
 export const FIRST_MESSAGE_TIMEOUT_MS = 10_000;
-/** If a new link claims the id of a connected node without a proof, the earlier link has this long to answer a PING: two round trips to anywhere. */
+/** The time that a link has to answer a PING when a new link contends for its peer's id (links/duplicate-links.ts): two round trips to anywhere. */
 export const CONTENDER_TIMEOUT_MS = 2_000;
 
 /** How many other peers a new peer is introduced to at once, at most. */
 export const MAX_INTRODUCTIONS = 16;
 
-/** A node dials until it has opened this many TCP links. With those that others open it has 16 on average, which reach a thousand nodes in three hops. */
+/** A node dials until it has opened this many TCP links. With those that others open it has 16 on average, so three hops reach most of 1,000 nodes. */
 export const DIALLED_LINKS = 8;
 /** The minimum and maximum of links over the DHT (distributed hash table). Even six random links per node would keep a million nodes connected. */
 export const DHT_LINKS = { min: 8, max: 16 } as const;
@@ -38,7 +38,7 @@ export const TEST_BROADCAST_RATE: Rate = { burst: 4, perSecond: 2 };
 export const PRIME_RATE: Rate = { burst: 1_000, perSecond: 100 };
 /** PRIMEs that this node forwards: below PRIME_RATE, so that a flood cannot use up what the receiver accepts. */
 export const FORWARD_RATE: Rate = { burst: 800, perSecond: 80 };
-/** A node forwards leases (announcements of who tests what) at most once a second. A LEASE costs one signature check for each lease in it. */
+/** A node forwards leases (announcements of who tests what) at most once a second. A LEASE costs up to one signature check for each lease in it. */
 export const LEASE_RATE: Rate = { burst: 100, perSecond: 5 };
 /** A node announces new results with a HAVE up to every 2 s, more often near the end of a search, and in a burst when a link opens. */
 export const HAVE_RATE: Rate = { burst: 200, perSecond: 5 };

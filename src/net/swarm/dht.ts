@@ -1,5 +1,5 @@
-// The distributed hash table (DHT) in which nodes find each other over the internet; messages call this "the swarm". loadDht() loads the optional package
-// hyperdht, for --join and for `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without internet access.
+// The distributed hash table (DHT) in which nodes find each other over the internet; error messages call this "the swarm". loadDht() loads the optional
+// package hyperdht, for --join and for `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without internet access.
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";

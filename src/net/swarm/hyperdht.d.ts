@@ -51,7 +51,7 @@ declare module "hyperdht" {
 	}
 
 	interface ConnectOptions {
-		/** Called before hole punching, but not if both routers map each connection to another port. */
+		/** Called before hole punching, but not if both routers map each connection to a different port. */
 		readonly holepunch: () => boolean;
 		/** Keys of relays, of which it uses one. */
 		readonly relayThrough?: readonly Buffer[];
@@ -74,7 +74,7 @@ declare module "hyperdht" {
 		/** Default: the public ones. */
 		readonly bootstrap?: readonly DhtAddress[];
 		readonly nodes?: readonly DhtAddress[];
-		/** Milliseconds between two attempts at hole punching through a router that maps each connection to another port. */
+		/** Milliseconds between two attempts at hole punching through a router that maps each connection to a different port. */
 		readonly randomPunchInterval?: number;
 		/** True: store nothing for others. */
 		readonly ephemeral?: boolean;
@@ -88,7 +88,7 @@ declare module "hyperdht" {
 		readonly defaultKeyPair: KeyPair;
 		/** Once this is true, lookups throw. */
 		readonly destroyed: boolean;
-		/** Whether the router maps each connection to another port. */
+		/** Whether the router maps each connection to a different port. */
 		readonly randomized: boolean;
 		/** The address at which everybody can reach the node; null behind a router. */
 		remoteAddress(): DhtAddress | null;

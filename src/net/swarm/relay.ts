@@ -13,7 +13,7 @@ const LIMITS = {
 	/** A pair needs two client connections for as long as it is relayed. */
 	clients: 128,
 	clientsPerSource: 32,
-	/** A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5 GB a day, and 64 idle pairs need 12 KB a second. */
+	/** A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5 GiB a day, and 64 idle pairs need 12 KB a second. */
 	burstBytes: 256 * 2 ** 20,
 	bytesPerSecond: 64 * 2 ** 10,
 };

@@ -12,7 +12,7 @@ import { RELAY_TOPIC, type Relay } from "./relay.ts";
 
 /** Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for other traffic. */
 const HOLE_PUNCH_INTERVAL_MS = 10_000;
-/** Nodes of the DHT answer within two seconds. hyperdht gives up on a dead node after six, and a search may meet several in a row. */
+/** Nodes of the DHT normally answer within two seconds. hyperdht gives up on a dead node after six, and a search may meet several in a row. */
 const SEARCH_TIMEOUT_MS = 20_000;
 /** A stopping node does not wait long for its announcement to be removed, because the announcement also expires. */
 const UNANNOUNCE_TIMEOUT_MS = 500;
@@ -36,7 +36,7 @@ export interface RendezvousOptions {
 	readonly onAccepted: (stream: SecretStream, isRelayed: boolean) => void;
 }
 
-/** The node uses the first free port from here on. `gimps-node dht` uses the ports below, and may be started on this machine later. */
+/** hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below by default, and may be started on this machine later. */
 const FIRST_PORT = 49_741;
 
 export class Rendezvous {
@@ -101,9 +101,9 @@ export class Rendezvous {
 		return this.#relays.length > 0;
 	}
 
-	/** Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the node exists, but only a relay can reach it. */
+	/** Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the node exists, but seems to need a relay. */
 	connect(key: string, isRelayed: boolean, onUnpunchable: () => void): SecretStream | undefined {
-		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, both ends are behind a symmetric NAT.
+		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a symmetric NAT at both ends.
 		let isPunching = false;
 		const direct = { holepunch: () => (isPunching = true) };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };

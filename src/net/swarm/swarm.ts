@@ -15,7 +15,7 @@ import { pauseAfterSearch } from "./search-schedule.ts";
 
 /** Within this time, hole punching succeeds 19 times in 20 even through a router that maps each connection to a different port. */
 const DIAL_TIMEOUT_MS = 15_000;
-/** A node that loses links searches again after a random part of this time, since many may lose theirs at the same moment. */
+/** A node that is left with too few links searches again after a random part of this time, since many may lose theirs at the same moment. */
 const MAX_SEARCH_JITTER_MS = 2_000;
 /** The user is warned after this many searches without a result, about 20 s: nodes that start together have found each other by then. */
 const SEARCHES_BEFORE_WARNING = 3;
@@ -49,7 +49,7 @@ export class Swarm {
 	readonly #connecting = new Map<SecretStream, Direction>();
 	/** The inbound ones among them that have not proved the network key yet. */
 	readonly #unproved: PendingConnections<SecretStream>;
-	/** The keys of nodes that this node can reach only through a relay. */
+	/** The keys of nodes that seem to be reachable only through a relay. */
 	readonly #unpunchable = new Set<string>();
 	#linkCount = 0;
 	/** When an accepted link last replaced another one. */

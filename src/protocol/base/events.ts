@@ -31,7 +31,7 @@ export interface Rules {
 	readonly takesPrecedence: (a: Prime, b: Prime) => boolean;
 	/** What identifies the originator when duplicates are detected. */
 	readonly originatorOf: (message: Message) => Originator;
-	/** Returns false if the message is known to impersonate its originator. */
+	/** Returns false if the message may be forged: with ../keys.ts, if its originator has a known key and the message is not signed with it. */
 	readonly mayBeFromOriginator: (message: Prime) => boolean;
 	/** Adds the address and the signature, if there are any, to one of this node's own PRIMEs. */
 	readonly addOptionalFields: (message: Prime) => Prime;
@@ -51,15 +51,15 @@ export interface AcceptedPrime {
 	readonly exponent: number;
 	readonly finder: number;
 	readonly message: Prime | null;
-	/** Whether this node tested it itself, instead of finding it in the list of known primes. */
+	/** Whether this node tested it or checked a proof of it, instead of finding it in the list of known primes. */
 	readonly isTested: boolean;
 }
 
-/** prime: tested. known: not tested, but in the list of known Mersenne primes. composite: refuted by a test or by that list. unverified: undecided. */
+/** prime: shown by a test or a proof. known: only found in the list of known primes. composite: refuted by a test or by that list. unverified: undecided. */
 export type Verdict = "prime" | "known" | "composite" | "unverified";
 
 export type Input =
-	/** The first input. Only claims and verdicts from an earlier run may precede it. */
+	/** The first input, except for those that restore the primes of an earlier run. */
 	| { readonly type: "start" }
 	/** Due at the time that timerAt() returns. Does nothing if it comes early. */
 	| { readonly type: "timer" }
@@ -78,7 +78,7 @@ export type Input =
 	| { readonly type: "search-ended" }
 	/** Considers a claim without forwarding it: it is accepted at once if the exponent is already verified, and checked otherwise. */
 	| { readonly type: "claim"; readonly claim: Prime }
-	/** The answer to the output "check". */
+	/** The answer to the output "check". ../node.ts also uses it for primes that were verified in other ways. */
 	| { readonly type: "verdict"; readonly claim: Prime; readonly verdict: Verdict }
 	| { readonly type: "sleep" }
 	| { readonly type: "wake-up" }

@@ -1,4 +1,4 @@
-// The limits and intervals of the base protocol (docs/PROTOCOL.md), with their reasons. Many are the defaults of command-line options.
+// The limits and intervals of the base protocol (docs/PROTOCOL.md). Some are the defaults of command-line options.
 
 /** By default a node searches every 10 s and pings every 5 s. Every second it evicts the peers that have been silent for more than 10 s. */
 export const GENERATE_INTERVAL_MS = 10_000;
@@ -19,7 +19,7 @@ export const MAX_ADDRESS_LENGTH = 262;
 /** How many characters of an unknown message type are logged. */
 export const MAX_LOGGED_TYPE_LENGTH = 32;
 
-/** A timer that fires later than this means that the process was suspended, and the peers are not blamed for that time. A busy machine delays timers less. */
+/** If the evict routine is delayed by more than this, the process was probably suspended, not just busy. The delay does not count as silence of the peers. */
 export const SUSPENDED_MS = 500;
 
 /** How many messages of one originator are remembered to detect duplicates: what a peer sends in 10 minutes of pings and pongs. */

@@ -1,4 +1,4 @@
-// Parses the messages of the base protocol: one JSON object per line, with six fields. Copies only known fields, each after checking its type and range.
+// Parses messages of the base protocol: one JSON object per line, with six required fields. Copies only known fields, after checking their types and ranges.
 // Never throws: an invalid line is returned as a "fault", a protocol violation by the peer.
 import { MAX_ADDRESS_LENGTH, MAX_VALID_TTL, MAX_LOGGED_TYPE_LENGTH } from "./limits.ts";
 

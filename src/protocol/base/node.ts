@@ -113,7 +113,7 @@ export class BaseNode {
 		else if (message.msg_type === "PING") this.#send([message.msg_forwarder], this.createMessage("PONG", null));
 	}
 
-	/** On a new PRIME that passes the quick check: its originator becomes a peer, and it is forwarded to the other connected peers while its ttl allows. */
+	/** On a new PRIME that passes the quick check: try to add its originator as a peer, and forward it to the other connected peers if its ttl allows. */
 	#gossip(now: number, message: Prime): void {
 		if (!this.#checkClaim(now, message)) return;
 		this.#learnPeer(now, message);
@@ -148,7 +148,7 @@ export class BaseNode {
 		return peer;
 	}
 
-	/** The originator of a PRIME becomes a peer. This is how the node learns of others that are neither configured nor connected. */
+	/** The originator of a PRIME becomes a peer, unless it may be forged or the list is full. This is how the node learns of nodes beyond its neighbours. */
 	#learnPeer(now: number, message: Prime): void {
 		if (!this.#dependencies.rules.mayBeFromOriginator(message)) return;
 		if (this.#markSeen(now, message.msg_originator, false) !== undefined) this.#emit({ type: "learned", message });

@@ -1,6 +1,6 @@
 // The Mersenne primes that a node knows, by exponent: which are verified, who is credited with finding each, and which is the largest. node.ts reports finds
 // and verdicts here, and this class emits the resulting outputs: records to store, events for the log, and orders for the search.
-// A peer's claim alone never counts. A prime is verified either by a test on this node or, if it is too large for that, by the list of known primes.
+// A peer's claim alone never counts. This node verifies a prime by testing it (checking a proof counts as a test), or else by the list of known primes.
 import { type AcceptedPrime, event, type Output, type Rules, type Verdict } from "./events.ts";
 import { FOUND_TOGETHER_MS } from "./limits.ts";
 import type { Prime } from "./messages.ts";
@@ -21,7 +21,7 @@ export class Primes {
 	/** The exponents that need no "prime-confirmed" event: 2, and those for which it or "prime-found" was emitted. */
 	readonly reported = new Set([2]);
 	largest: Omit<AcceptedPrime, "isTested">;
-	/** The largest prime that this node tested itself. The search continues above it; primes that were only looked up do not move the search. */
+	/** The largest accepted prime that this node tested itself. The search continues above it; primes that were only looked up do not move the search. */
 	testedUpTo = 2;
 	isSearching = false;
 

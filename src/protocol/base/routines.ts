@@ -20,7 +20,7 @@ export type Timing = Readonly<typeof TIMING>;
 
 export type Routine = "generate" | "ping" | "evict" | "catchUp";
 
-/** With generateEveryMs 0, a failed search is repeated after this time. */
+/** With generateEveryMs 0, a failed search is repeated within this time. */
 const SEARCH_RETRY_INTERVAL_MS = 1_000;
 
 export class Routines {

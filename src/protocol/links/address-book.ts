@@ -43,7 +43,7 @@ export class AddressBook {
 		return hasTcpPeer || [...this.dht.entries.keys()].some((address) => isLinked(null, address)) ? 0 : 1;
 	}
 
-	/** Where the peer that supplied the address is (this machine, a private network or the internet); null if the address is configured or unknown. */
+	/** Where the address came from: this machine, a private network or the internet, which includes the DHT. Null if the address is configured or unknown. */
 	learnedFrom(address: string): Reach | null {
 		if (this.dht.entries.has(address)) return "public";
 		const entry = this.tcp.entries.get(address);

@@ -9,7 +9,7 @@ import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 export const MAX_DHT_CANDIDATES = 64;
 /** Connecting through routers (hole punching) is slow and fills their port tables, so only a few dials run at once. */
 export const MAX_PARALLEL_DHT_DIALS = 3;
-/** Rare enough to cost nothing, and frequent enough that no closed group of nodes lasts a day. */
+/** Rare enough to cost little, and frequent enough that no closed group of nodes lasts a day. */
 export const DHT_ROTATION_INTERVAL_MS = 600_000;
 /** The delay before a redial is random, from half of a cap up to the cap. The cap is the time that the node has been absent, within these bounds. */
 const REDIAL_CAP = { minMs: 5_000, maxMs: 600_000 };
@@ -81,7 +81,7 @@ export class DhtAddresses {
 		return dials === 0 ? this.#rotationAt : Infinity;
 	}
 
-	/** A link has opened, in either direction. In a rotation or at the maximum of links, returns the address of a random link that must be closed. */
+	/** A link has opened, in either direction. In a rotation or at the maximum of links, returns the address of a random link to close, if one qualifies. */
 	onLinked(now: number, address: string): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);
 		if (entry.state === "inbound" || entry.state === "outbound") return null;

@@ -1,8 +1,8 @@
 // Two nodes should share one link (connection), but sometimes a second one appears. For each peer this class tracks the "active" link, on which messages are
 // sent, and at most one "standby", and decides which of the two is closed. links.ts calls it. The cases:
 // - Both ends dialled at the same time. Both make the link that the lower id dialled the active one, and the node with the lower id closes the other.
-// - A second link opens in the same direction as the first: either the peer has lost the first link, or an impostor claims its id. The new link is a
-//   "contender", and links.ts sends a PING on the first. If anything arrives there in time, the contender is closed; otherwise the first link is.
+// - A second link opens in the same direction, without a proved key: either the peer has lost the first link, or an impostor claims its id. The new link is
+//   a "contender", and links.ts sends a PING on the first. If a message arrives there in time, the contender is closed; otherwise the first link is.
 // - A link on which the peer has proved its key becomes active in place of one without a proof.
 import { CONTENDER_TIMEOUT_MS } from "../limits.ts";
 import type { PeerLink } from "./peer-link.ts";

@@ -26,7 +26,7 @@ interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge
 	readonly emit: (output: NodeOutput) => void;
 }
 
-/** Reasons for closing a link that have nothing to do with the other end. */
+/** Reasons for closing a link that do not mean that the other end is unreachable. */
 const LOCAL_CLOSE_REASONS: ReadonlySet<string> = new Set(["slept", "reset", "own id"]);
 
 export class Links extends Map<number, PeerLink> {
