@@ -60,7 +60,7 @@ export function markDamaged(folder: string, reason: string): void {
 	attempt(() => writeFileSync(`${databasePath(folder)}.is-damaged`, `${reason}\n`), undefined);
 }
 
-/** Throws StorageError if a later version has written the database, or if it lacks any of our tables or columns. */
+/** Throws StorageError if a later version has written the database, or if it is not empty but lacks any of our tables or columns. */
 export function openForReading(path: string): DatabaseSync {
 	let database: DatabaseSync | undefined;
 	try {
@@ -97,7 +97,7 @@ function openForWriting(path: string): OpenedDatabase {
 	try {
 		database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`);
 		migrate(database, noteLossSql);
-		// Releases up to 0.1.0 wrote no such note. Their losses show as a renamed damaged file beside a database without batches of our own.
+		// Earlier versions wrote no such note. Their losses show as a renamed damaged file beside a database without batches of our own.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
 		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) database.exec(noteLossSql);
 		return { database, restored: readState(database) };
@@ -115,7 +115,7 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
 		const { batchCount, isComplete } = salvage(path, store);
-		// If the node has a key, openForWriting() has noted a loss. We clear that note if all journals could be copied.
+		// If the node has a key, openForWriting() has noted a loss. We clear that note if salvage() found the journals complete.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
@@ -137,7 +137,7 @@ function swapInNewDatabase(path: string): string {
 	return movedTo;
 }
 
-/** Reads the end of each journal, and all tables that hold no batches. Throws StorageError if they are damaged, before a write builds on them. */
+/** Reads the end of each journal, and the small tables (see schema.ts). Throws StorageError if they are damaged, before a write builds on them. */
 function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
 	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j

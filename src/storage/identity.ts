@@ -112,7 +112,7 @@ function generateKey(path: string): void {
 	writeAtomicallySync(path, privateKey, { mode: KEY_FILE_MODE });
 }
 
-/** If other users could read the key, restores its mode, and reports that. */
+/** If other users could read the key, tries to restore its mode, and reports the outcome. */
 function restrictPermissions(path: string, onReport: (line: string) => void): void {
 	// Windows has no such modes.
 	const isExposed = (): boolean => process.platform !== "win32" && (statSync(path).mode & GROUP_AND_OTHERS_BITS) !== 0;

@@ -1,6 +1,6 @@
 // Copies what is still intact from a damaged database into a new one, and never changes the damaged file. Each key's journal, a hash chain of signed
 // batches of results, is copied up to its first missing or altered batch; the node fetches the rest from its peers later. The "small tables", which hold
-// the node's other state (primes, peers, its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
+// the node's other state (primes, peers, forks, its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";

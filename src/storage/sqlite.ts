@@ -35,9 +35,9 @@ export function rowByRow<Row>(database: DatabaseSync, sql: string, ...values: re
 const BUSY = 5;
 /** CORRUPT and NOTADB. */
 const DAMAGED: readonly (number | undefined)[] = [11, 26];
-/** PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses. */
+/** PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses, or the database is locked. */
 const REFUSED: readonly (number | undefined)[] = [3, BUSY, 8, 10, 13, 14];
-/** A changed byte in the file's header or in the text that defines a table has no result code of its own, so these are recognised by their messages. */
+/** A changed byte in the file's header or in the text that defines a table may cause an error with another code. Those are recognised by their messages. */
 const DAMAGED_SCHEMA = /^(unsupported file format|no such table|foreign key mismatch|CHECK constraint failed)/;
 
 export function isBusy(error: unknown): boolean {

@@ -53,7 +53,7 @@ const MAX_RECORDS_PER_BATCH = MAX_BATCH_BYTES / 4;
 
 export class Store {
 	readonly #database: DatabaseSync;
-	/** The journals that existed when the database was opened, by id, each with its index in StoredState.journals. */
+	/** The journals that had batches when the database was opened, by id, each with its index in StoredState.journals. */
 	readonly #journalsAtOpening = new Map<number, { readonly key: string; readonly index: number }>();
 	readonly #lastBatchIdAtOpening: number;
 	/** Whether a power cut could still undo the last write. */

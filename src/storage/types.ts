@@ -16,7 +16,7 @@ export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" |
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
 	readonly standing: Pick<RestoredSearch, "known" | "wrong">;
-	/** The node's public key if an earlier database was lost, so that it has to ask its peers for the end of its own journal. Otherwise empty. */
+	/** The key that the node had when a database was lost; empty if there was no loss, or the journal has been recovered from the peers since. */
 	readonly lostKey: string;
 	/** A public key that the node must not use any more, because no peer could tell it where that key's journal ends. Otherwise empty. */
 	readonly givenUpKey: string;
@@ -35,7 +35,7 @@ export interface StoredPrime {
 export type StorageErrorCode =
 	| "in-use" // Another process holds the lock of the data folder.
 	| "gap" // A batch was to be stored before its predecessor. Only this change is refused.
-	| "damaged" // The next start moves the database aside and salvages its content.
+	| "damaged" // A node that finds this while it runs replaces the database at its next start, and salvages what it can.
 	| "newer" // A later version of this program has written the database.
 	| "unusable"; // Any other reason, such as a full disk.
 

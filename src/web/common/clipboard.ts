@@ -18,7 +18,7 @@ async function writeToClipboard(text: string): Promise<boolean> {
 		await navigator.clipboard.writeText(text);
 		return true;
 	} catch {
-		// Browsers do not offer the Clipboard API over plain HTTP, but they still copy a selection.
+		// Browsers do not offer the Clipboard API over plain HTTP, except on localhost, but they still copy a selection.
 		const area = Object.assign(document.createElement("textarea"), { value: text, className: "sr-only" });
 		document.body.append(area);
 		area.select();

@@ -92,7 +92,7 @@ export function truncate(name: string, maxLength: number): string {
 
 const COLOUR_COUNT = 12;
 
-/** The colour of the node with this index, the same in all views. Nodes that do not report to the page have the index -1 and are grey. */
+/** The colour of the node with this index in charts and tables. Nodes that do not report to the page have the index -1 and are grey. */
 export function nodeColour(index: number): string {
 	return index < 0 ? "var(--ink-soft)" : `var(--node-${index % COLOUR_COUNT})`;
 }

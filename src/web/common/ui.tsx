@@ -3,9 +3,9 @@ import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { formatInt } from "./format.ts";
 
-/** The height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
+/** The usual height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
 export const PICTURE_HEIGHT = 480;
-/** Pictures that are narrower than this use shorter labels. */
+/** Pictures that are narrower than this use more compact labels. */
 export const NARROW_WIDTH = 480;
 /** At this font size of the root element, one SVG unit is one pixel. */
 const BASE_FONT_PX = 15;

@@ -1,6 +1,6 @@
 // Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every message with the visitor's function `respond`.
-// They run only the base protocol (src/protocol/base). A node can reach exactly the peers on its list and nothing reconnects it, so omissions in the
-// function become visible. The result is a Trace, which the page plays back.
+// They run only the base protocol (src/protocol/base). After the start, only the function adds peers to a node's list or keeps them there,
+// so its omissions become visible. The result is a Trace, which the page plays back.
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";

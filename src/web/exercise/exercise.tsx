@@ -276,10 +276,10 @@ const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 		...MESSAGE_FIELDS.map(([name, meaning]): Definition => [`message.${name}`, meaning]),
 		["state.id, state.peers", "your own id, and those of your peers"],
 		["state.biggest_prime", "the largest exponent that you know; biggest_prime_sender found it"],
-		["state.hasSeen(message)", "whether you have already remembered it"],
+		["state.hasSeen(message)", "whether you have already remembered it, or created it yourself"],
 		['{ do: "hear", peer }', "this peer is alive; a new one joins your list"],
 		['{ do: "remember" }', "from now on hasSeen(message) is true"],
-		['{ do: "believe", exponent, sender }', "this is the largest prime now, and the sender found it"],
+		['{ do: "believe", exponent, sender }', "accept this prime, with the sender as its finder"],
 		['{ do: "send", to, message }', "to is a list of peers"],
 	],
 	py: [

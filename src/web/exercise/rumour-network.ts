@@ -15,7 +15,7 @@ export interface Settings {
 	readonly links: number;
 	/** How many hops a rumour may travel. */
 	readonly hops: number;
-	/** Approximately the longest time that a message takes, in milliseconds. */
+	/** The upper limit for the mean delay of a link, in milliseconds. A single message may take 1.5 times as long. */
 	readonly delay: number;
 	/** The links that are cut, such as "5001-5002". */
 	readonly cut: readonly string[];
@@ -73,7 +73,7 @@ export class RumourNetwork {
 				const key = `${message.msg_originator}:${message.msg_id}`;
 				const isFirstMessage = this.#rumourKey === null;
 				this.#rumourKey ??= key;
-				// Other PRIMEs introduce nodes to each other.
+				// Other PRIMEs, such as those that introduce nodes to each other, are not recorded.
 				if (key !== this.#rumourKey) return;
 				const timestamp = (this.#startedAt + this.#simulation.clock.now) / 1_000;
 				const flags = {
@@ -120,7 +120,7 @@ export class RumourNetwork {
 			this.#reconnectTimer = setTimeout(() => this.#reconnect(informed, RECONNECT_TIMEOUT_MS), RECONNECT_DELAY_MS);
 	}
 
-	/** Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that has it. Yields each second, so commands can interrupt. */
+	/** Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that has it. Commands can interrupt it between steps. */
 	#reconnect(informed: ReadonlySet<number>, remainingMs: number): void {
 		const { nodes, connections } = this.#simulation;
 		const isBridge = (a: number, b: number): boolean => informed.has(a) !== informed.has(b) && !connections.silent.has(`${a}>${b}`);
@@ -140,7 +140,7 @@ export class RumourNetwork {
 	/** Returns the event that reports the cuts to the page. */
 	#applyCuts(links: readonly string[]): ClusterEvent {
 		const pairs = links.map((link) => link.split("-").map(Number));
-		// The directions in which the simulation drops all messages, such as "5001>5002".
+		// The directions in which the simulation lets no message through, such as "5001>5002".
 		const { silent } = this.#simulation.connections;
 		silent.clear();
 		for (const [a, b] of pairs) silent.add(`${a}>${b}`).add(`${b}>${a}`);

@@ -9,7 +9,7 @@ import type { Language } from "./functions.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Report, Result } from "./worker.ts";
 
-/** The browser reports a syntax error within this time, if at all. */
+/** How long findSyntaxErrorLine() waits for the browser to report the error. */
 const SYNTAX_CHECK_TIMEOUT_MS = 500;
 
 export interface Attempt {
@@ -93,7 +93,7 @@ export class Runner {
 	}
 }
 
-/** Browsers do not report the line of a syntax error in a module, so this loads the code once more, as a classic script in a temporary worker. */
+/** Not all browsers report the line of a syntax error in a module, so this loads the code once more, as a classic script in a temporary worker. */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
 	const script = code.replaceAll(/^export (default )?/gm, "");
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));

@@ -21,7 +21,7 @@ export type Command =
 	| { readonly type: "cut"; readonly links: readonly string[] }
 	| { readonly type: "rumour"; readonly node: number };
 
-/** The function threw, or returned invalid actions. Errors in the same line and for the same type of message are counted as one. */
+/** The function threw, returned invalid actions, or flooded the network for rumours. Errors with the same line and type of message share one entry. */
 export interface FunctionError {
 	readonly reason: string;
 	readonly line: number | null;
@@ -47,9 +47,9 @@ export type Report =
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly errors: readonly FunctionError[] };
 
 const HEARTBEAT_INTERVAL_MS = 100;
-/** Reading the clock takes longer than a typical call of the function. */
+/** To save time, the wrapper around the function checks only once in this many calls whether a heartbeat is due. */
 const CALLS_PER_CLOCK_READ = 32;
-/** The judge's scenarios whose outcome depends on the function. */
+/** The judge's scenarios that contain the checks for the exercise's rules (rules.ts). */
 const TRIALS = [answering, evicting, learning, returning, meetingItself, gossiping, handingOver];
 /** More calls than this for one command, per node and link, mean that the function floods the network. */
 const MAX_CALLS_PER_LINK = 100;

@@ -154,7 +154,7 @@ function describePartition(links: readonly ShownLink[], cuts: number, informed: 
 	};
 }
 
-/** Returns "" if the network is too large for the comparison. */
+/** Returns "" if there are too many links or cuts for the comparison. */
 function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): string {
 	if (links.length > MAX_COUNTED_LINKS || cuts > MAX_COUNTED_CUTS) return "";
 	if (countCuts(links, cuts - 1).partitioning > 0) return "It can be done with fewer. ";

@@ -64,7 +64,7 @@ export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsPro
 }
 
 interface ClusterControlsProps {
-	/** Whether a click on a node stops it, instead of starting a rumour there. */
+	/** Whether a click on a node stops it (or, outside a cluster, puts it to sleep), instead of starting a rumour there. */
 	readonly isStopMode: boolean;
 	readonly setStopMode: (isStopMode: boolean) => void;
 	readonly send: SendCommand;
