@@ -101,7 +101,7 @@ export class Evidence {
 		const { exponent, proof } = result;
 		const isClaimed = this.knowledge.records(exponent).some(({ key, kind, res64 }) => key !== OWN && isResidueOfPrime(kind, res64));
 		const isRepeated = !this.#addOwnResult(now, result);
-		if (isRepeated) this.#rejectContradictingKeys(exponent);
+		if (isRepeated) this.#rejectContradictingKeys(exponent, result.kind);
 		else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
@@ -118,7 +118,7 @@ export class Evidence {
 		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
-		this.#rejectContradictingKeys(exponent);
+		this.#rejectContradictingKeys(exponent, record.kind);
 		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
@@ -187,10 +187,10 @@ export class Evidence {
 	}
 
 	/** Call this when this node is certain of its residue, from a proof or from two equal tests. Rejects every key with another residue of that kind. */
-	#rejectContradictingKeys(exponent: number): void {
-		const records = this.knowledge.records(exponent);
-		for (const { key, kind, res64 } of records) {
-			const ownRecords = records.filter((record) => record.key === OWN && record.kind === kind);
+	#rejectContradictingKeys(exponent: number, kind: ResultRecord["kind"]): void {
+		const records = this.knowledge.records(exponent).filter((record) => record.kind === kind);
+		const ownRecords = records.filter(({ key }) => key === OWN);
+		for (const { key, res64 } of records) {
 			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64)) this.#reject(key, "false-residue", exponent);
 		}
 		this.disputes.end(exponent);

@@ -119,3 +119,13 @@ test("one untrusted key can claim a limited number of exponents, and others can 
 	node.publish("B", candidates.slice(count, count + 2));
 	expect(claimed()).toEqual(candidates.slice(0, count + 2));
 });
+
+test("the proof of a PRP test does not decide a dispute between Lucas-Lehmer residues", () => {
+	const node = new EvidenceUnderTest();
+	// This node's own Lucas-Lehmer test suffered an error.
+	node.evidence.addOwnResults(0, [{ kind: "LL", exponent: contested, res64: FALSE, shift: 1 }]);
+	node.publish("honest", [contested]);
+	const proved = "3333333333333333";
+	expect(node.evidence.onProofChecked(0, node.journalOf("prover"), contested, proved, proved).rejected).toEqual([]);
+	expect(node.evidence.isResolved(contested)).toBe(true);
+});
