@@ -1,4 +1,4 @@
-// The limits and intervals that several files of the shared search use, each with the reason for its value. docs/SEARCH.md explains the rules behind them.
+// The limits and intervals that several files of the shared search use, many with the reason for their value. docs/SEARCH.md explains the rules behind them.
 // In short: a node reserves blocks of neighbouring exponents by announcing a lease, tests them, and publishes the results in its journal, a signed
 // append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the messages that carry all this (payloads.ts).
 
@@ -22,7 +22,7 @@ export const MAX_LEASES_PER_MESSAGE = 64;
 export const BATCH_INTERVAL_MS = 5_000;
 /** When a node has this many journals, it deletes journals of untrusted or rejected keys to make room for new ones. */
 export const MAX_JOURNALS = 10_000;
-/** When a bounded collection is full, this fraction of it is evicted at once, so that eviction is rare. */
+/** Several bounded collections evict this fraction of their entries at once when they are full, so that eviction is rare. */
 export const EVICTION_FRACTION = 1 / 16;
 
 /** A head identifies the last batch of one journal. This many make a HAVE of about 16 KiB. */

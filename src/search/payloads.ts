@@ -15,7 +15,7 @@ export type JournalsPayload =
 	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
-/** Version 2 has lists where version 1 has a single lease, request or batch. A node reads both, and sends each peer the version that the peer uses. */
+/** Version 2 puts many leases, requests or batches into one message, where version 1 normally has one. A node reads both, and writes what the peer uses. */
 export const SHARED_VERSION = 2;
 
 // HAVE and WANT
@@ -29,7 +29,7 @@ export interface Have {
 	readonly forks: readonly string[];
 	/** A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to mean equal batches of these keys. */
 	readonly sum?: number | undefined;
-	/** How many valid leases the sender knows. If it knows most of them, the receiver need not send them all. */
+	/** In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If it knows most, the receiver need not send them all. */
 	readonly leases?: number | undefined;
 	/** The version that the sender uses. */
 	readonly version?: number | undefined;

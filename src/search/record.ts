@@ -78,7 +78,7 @@ export interface PackedRecord {
 	readonly shift: number;
 }
 
-/** The length of a row in a table of packed records: the number of a key, the exponent, and the four fields of PackedRecord. */
+/** The length of a row in PackedRecords (knowledge/table.ts): the index of a journal, the exponent, and the four fields of PackedRecord. */
 export const PACKED_NUMBERS = 6;
 
 export function packRecord(record: ResultRecord): PackedRecord {
@@ -106,7 +106,7 @@ export function lastExponentOf([exponent, kind, last]: WireRecord): number {
 	return kind === "K" ? Number(last) : exponent;
 }
 
-/** The results in a well-formed record; none if it is of another kind. */
+/** The factors or the residue in a well-formed record; none for the other kinds of record. */
 export function resultsIn(wire: WireRecord): ResultRecord[] {
 	const [exponent, kind, first, second] = wire;
 	const text = first as string;

@@ -1,5 +1,5 @@
-// A network of real nodes in virtual time, for the web page when it runs without a server, and for the judge that tests users' own nodes. The nodes gossip but
-// do not search. They verify an announced prime by looking it up in the list of known Mersenne primes.
+// A network of real nodes in virtual time, for the web page when it runs without a server, and for the judge when it tests a respond function. The nodes
+// gossip but do not search. They verify an announced prime by looking it up in the list of known Mersenne primes.
 // Guarantee: the same seed and the same inputs give the same network on every machine.
 import { Core } from "../node/core.ts";
 import { Driver } from "../node/driver.ts";

@@ -73,7 +73,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 				const chunk = store.records(request.afterId);
 				return port.postMessage(success(chunk), [chunk.records.rows.buffer as ArrayBuffer]);
 			}
-			// The request is "close". If this last sync fails, the operating system still writes the data later.
+			// The request is "close". If this last sync fails, writing the data to the disk is left to the operating system.
 			sync();
 			clearTimeout(syncTimer);
 			store.close();

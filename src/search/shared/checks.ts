@@ -45,7 +45,7 @@ export class Checks {
 	readonly #claimedPrimes = new Map<number, Set<number>>();
 	/** The rate limits: no further check for this reason is queued before this time. */
 	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
-	/** For each untrusted key, a uniform random sample of its exponents, and how many it was drawn from. */
+	/** For each untrusted key, a random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
 	/** When the next round of checks of an untrusted key is due; null until the first result is sampled. */
 	#nextRoundAt: number | null = null;
@@ -119,7 +119,7 @@ export class Checks {
 		return true;
 	}
 
-	/** Queues one claimed prime. The keys are served round-robin, and the untrusted ones are rate-limited. */
+	/** Queues at most one claimed prime. The keys are served round-robin, and the untrusted ones are rate-limited. */
 	#queueClaimedPrime(now: number): void {
 		for (const [key, primes] of this.#claimedPrimes) {
 			const exponent = primes.values().next().value!;

@@ -23,7 +23,7 @@ export function resolveConflicts(now: number, other: Journal, parts: ConflictDep
 	let keepsAny = false;
 	for (const block of leases.blocksOf(other.number)) {
 		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
-		// A key that leases a contested block a second time has refused to yield, presumably because it has done much work there.
+		// A key that leases a doubly reserved block a second time has refused to yield, presumably because it has done much work there.
 		const otherWins = outranks(other, journals.table.own, block) || oldBlocks.includes(block);
 		if (!otherWins || !tryToYield(now, block, parts)) keepsAny = true;
 	}

@@ -1,5 +1,5 @@
 // Tracks disputes: exponents for which different keys (the signing keys of nodes) have published contradicting results. A node decides a dispute by a
-// check, that is, by testing the exponent itself. So that usually only one node does this work, all nodes compute which of them is responsible.
+// check: it tests the exponent itself, or checks a proof. So that usually only one node does this work, all nodes compute which of them is responsible.
 // evidence.ts reports each new result to this class, and checks.ts queues the checks. Keys are identified by small numbers.
 import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
@@ -69,7 +69,7 @@ export class Disputes {
 	queueChecks(now: number): void {
 		const { checks } = this.#dependencies;
 		for (const [exponent, { kind, since }] of this.#byExponent) {
-			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among many keys by its own test.
+			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among many trusted keys by its own check.
 			const isDue = kind === "many-trusted" || now - since >= TIMEOUT_MS || this.#isResponsible(exponent);
 			if (!isDue || checks.isTooFarAhead(exponent)) continue;
 			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node a test.

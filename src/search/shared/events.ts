@@ -154,7 +154,7 @@ export type SharedInput =
 	| { readonly type: "storage"; readonly works: boolean }
 	| { readonly type: "tested"; readonly exponent: number; readonly outcome: TestOutcome }
 	| { readonly type: "test-failed"; readonly exponent: number }
-	/** The protocol is testing a prime that a peer claims. The search does not start a test of the same exponent meanwhile. */
+	/** The protocol is testing a prime that a peer claims. Meanwhile the search starts no test of that exponent, unless it is too small to share. */
 	| { readonly type: "claim-test-started"; readonly exponent: number }
 	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
@@ -193,7 +193,7 @@ export type SharedOutput =
 	/** Starts a test. Answered by "tested" or "test-failed", unless it is cancelled. The kind is set if the residue is to be compared with another key's. */
 	| { readonly type: "test"; readonly exponent: number; readonly kind?: TestKind }
 	| { readonly type: "cancel"; readonly exponent: number }
-	/** This node has found that 2^exponent - 1 is prime, and knew of no earlier claim. */
+	/** The search has found that 2^exponent - 1 is prime. The protocol decides whether a peer had announced it before. */
 	| { readonly type: "found"; readonly exponent: number }
 	/** Another node had claimed the prime, and this node has confirmed it by a test or by checking a proof. */
 	| { readonly type: "confirmed"; readonly exponent: number }
@@ -264,7 +264,7 @@ interface SharedEvents {
 	readonly disputed: { readonly exponent: number };
 	/** All exponents of the range are resolved. */
 	readonly "range-settled": { readonly from: number; readonly to: number };
-	/** Another node has used this node's key, so this node signs no more batches with it. */
+	/** This node's journal has forked, for example because another node uses the same key. This node signs no more batches with it. */
 	readonly "own-journal-forked": { readonly seq: number };
 }
 

@@ -1,4 +1,4 @@
-// Draws the conclusions from each new test result: a factor, or the residue (final value) of a primality test. A result comes from this node's own test,
+// Draws the conclusions from each new test result: a factor, or the residue (final value) of a primality test. A result comes from this node itself,
 // or from the journal (signed log) of another node's key. It is added to the Knowledge, which compares it with the other results for its exponent. Then:
 // - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test, unless trusted keys disagree.
 // - The residue of an untrusted key resolves nothing. It may postpone this node's test (postponed.ts), and may be tested again (checks.ts).
@@ -29,9 +29,9 @@ export class Consequences {
 	/** Keys that have become trusted, and keys that were rejected. */
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
-	/** Primes that this node has verified. isFound: nobody had claimed the prime before. */
+	/** Primes that this node has verified. isFound: no other journal claims the prime, and the test was not the check of a claim. */
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
-	/** How many of the results were new to this node. */
+	/** How many of the results were new to this node. A fetched result counts only if there was no other to compare it with. */
 	newResults = 0;
 }
 

@@ -20,7 +20,7 @@ interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journal
 const MAX_OBSERVATIONS = 4_096;
 /** Only a key's statements about the highest primes are remembered, because the protocol revises the credit only for the largest prime. */
 const MAX_STATEMENTS_PER_KEY = 4;
-/** The points for a statement in which a key names itself. They are less than any witness gives, so they only break ties. */
+/** The points for a statement in which a key names itself first. They are less than any witness gives, so they only break ties. */
 const SELF_CLAIM_POINTS = { trusted: 1 / 2, untrusted: 1 / 4 };
 
 /** What this node saw when a prime was first announced to it. */

@@ -1,6 +1,6 @@
 // The leases of other nodes. With a lease, a key announces that it is testing certain blocks of neighbouring exponents, so that others choose different ones.
 // Leases cost nothing, so a key could lease many blocks and never test them. Therefore this node respects only the lowest blocks of each lease, up to a
-// quota: a base quota, plus two blocks for each result that the key has delivered recently. A key "holds" all blocks in its lease, but "reserves" only
+// quota: a base quota, plus two blocks for each new result that the key has delivered recently. A key "holds" all blocks in its lease, but "reserves" only
 // those within its quota. Keys are given by the numbers of their journals, and blocks by their first exponents.
 import { BATCH_INTERVAL_MS, EVICTION_FRACTION, MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";

@@ -23,7 +23,7 @@ export class OwnBlocks {
 	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
 	readonly #finishedAt = new Map<number, number>();
-	/** The block in which a running test was cancelled to leave it to another node (conflicts.ts). Reset when any test ends with a result. */
+	/** The block in which a running test was cancelled to leave it to another node (conflicts.ts). Reset when a test of the search ends with a result. */
 	yieldedBlock: number | undefined;
 	/** The latest lease; null before the first one, and after the search has stopped. */
 	lease: SignedLease | null = null;

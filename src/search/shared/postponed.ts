@@ -1,4 +1,4 @@
-// The exponents for which an untrusted key has published a result. This node postpones its own tests of them, because the key may become trusted in the
+// The open exponents for which an untrusted key has published a residue. This node postpones its own tests of them, because the key may become trusted in the
 // meantime, which would make the tests unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay its test forever.
 
 /** A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough to find out whether the key can be trusted. */
@@ -6,7 +6,7 @@ const POSTPONE_MS = 300_000;
 const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */
 export const ENDGAME_POSTPONE_MS = 15_000;
-/** Once a key has more records than this, its results postpone nothing. */
+/** Once a key has more records than this, its further results postpone nothing. */
 const MAX_RECORDS_PER_KEY = 1_024;
 const MAX_POSTPONED = 65_536;
 

@@ -67,7 +67,7 @@ export class Proofs {
 		return hasPartners && [...this.#ownProofs.values()].some(({ madeAt }) => now < madeAt + LINGER_MS);
 	}
 
-	/** Remembers the proofs that a new batch of a journal offers, and schedules this node's turn for each. */
+	/** Remembers the proofs that a new batch of a journal offers, if they are worth checking, and schedules this node's turn for each. */
 	onBatch(now: number, journal: Journal, batch: Batch): void {
 		const { knowledge, trust } = this.#dependencies.evidence;
 		if (journal.number === OWN || trust.isRejected(journal.number)) return;

@@ -1,4 +1,4 @@
-// The tests that the shared search has handed to the engine, and the reason for each. Short tests are requested in advance, to keep the engine busy.
+// The tests of shared exponents that the search has handed to the engine, and the reason for each. Short tests are requested in advance, to keep it busy.
 // While a long test is among them, a test is added only for an idle worker, because an urgent check of another node's result would wait behind queued ones.
 import type { CheckReason } from "./checks.ts";
 import { event, type PartDependencies, type TestKind } from "./events.ts";

@@ -22,7 +22,7 @@ interface Dependencies extends PartDependencies {
 
 /** A node takes more blocks as soon as less work than this is waiting, to keep its engine busy. */
 const REFILL_BELOW_MS = 5_000;
-/** The first lease is smaller: the node knows no other leases yet, and nodes that start at the same time may take the same blocks. */
+/** The first lease is smaller: the node may know no other leases yet, and nodes that start at the same time may take the same blocks. */
 const FIRST_LEASE_WORK_MS = 7_000;
 /** For the same reason the first window is this many times as large, if the node needs several blocks. */
 const FIRST_WINDOW_FACTOR = 4;

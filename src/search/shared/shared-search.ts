@@ -1,7 +1,7 @@
 // The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs and passes on its outputs; events.ts describes both.
 // This class mainly routes each input to the part concerned, and passes results between the parts:
 // - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests to the engine.
-// - Journals publishes this node's results in a signed log, and replicates the logs of all other keys.
+// - Journals publishes this node's results in a signed log, and replicates the logs of other keys.
 // - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
 // - Finders decides who is credited with a prime, and Termination when the node may exit.
 import { SoloSearch, type SoloInput } from "../alone.ts";
@@ -54,7 +54,7 @@ export class SharedSearch {
 	/** What the database returned. Set from the input "start" until "loaded". */
 	#restored: RestoredSearch | null = null;
 	#isLoaded = false;
-	/** paused: after finding a prime, the node starts only checks. stopped: it runs no tests at all. */
+	/** paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all. */
 	#mode: "searching" | "paused" | "stopped" = "stopped";
 	/** The time of the current input. */
 	#now = 0;
@@ -245,7 +245,7 @@ export class SharedSearch {
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
 		this.#restored = restored;
-		// A node leases blocks only after it has tested the small exponents. So if a lease is stored, their results are taken from the list of known primes.
+		// A node leases blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
 			for (const exponent of candidatesAbove(this.#smallDoneUpTo)) {
