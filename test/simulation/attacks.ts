@@ -46,6 +46,7 @@ function outvote(seed: number, isProving: boolean): void {
 	const options = { seed, nodes: 6, from: 300_000, to: 306_000, secondsPerTest: 240, spread: 2, isWatched: false };
 	const network = new SharedNetwork({ ...options, isAcquainted: true, isProving: () => isProving });
 	network.start();
+	for (const { core } of network.daemons) assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
 	network.run(30 * MINUTE_MS);
 	const told = network.residues().map(({ exponent }) => exponent);
 	accomplices(network, isProving ? "R" : "L", told);

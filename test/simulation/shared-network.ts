@@ -67,9 +67,9 @@ export class SharedNetwork {
 
 	/** Starts all nodes within this time. */
 	start(withinMs = 1_000): void {
-		if (this.#options.isAcquainted) this.#acquaint();
 		for (const daemon of this.daemons) this.clock.after(this.chance.between(0, withinMs), () => daemon.up());
 		this.run(withinMs + 1);
+		if (this.#options.isAcquainted) this.#trustEachOther();
 	}
 
 	run(forMs: number): void {
@@ -125,12 +125,14 @@ export class SharedNetwork {
 		}
 	}
 
-	/** Lets each node trust all others from the start. */
-	#acquaint(): void {
-		const known = this.daemons.map(({ key }) => key);
-		for (const { key, ledger } of this.daemons)
-			ledger.write({ standing: { known: known.filter((other) => other !== key), wrong: [] } }, true, () => {});
-		this.run(10);
+	/** Stored trust would not do: a node restores it only for keys whose batches it has. */
+	#trustEachOther(): void {
+		for (const daemon of this.daemons) {
+			const { evidence, journals } = daemon.core.shared!;
+			const others = this.daemons.filter((other) => other !== daemon);
+			evidence.trustUnchecked(others.map(({ key }) => journals.table.admit(this.clock.now, key)!.number));
+			evidence.trust.isDirty = true;
+		}
 	}
 
 	/** The residues that the first node knows. */
