@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { expect, it } from "vitest";
 import type { TestingState } from "../../src/http/contract.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
-import { IDLE, TwinNode } from "../http/twin-node.ts";
+import { IDLE, FakeNode } from "../http/fake-node.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
@@ -49,12 +49,12 @@ it("the table shows what each node tests, and the progress of the whole search",
 		{ ...test, exponent: 61_603 },
 		{ ...test, exponent: 61_609, purpose: "check" as const },
 	];
-	const one = new TwinNode(5_001, {
+	const one = new FakeNode(5_001, {
 		name: "Euclid\u001b[31m",
 		biggest_prime: 44_497,
 		search: { ...search, standing: [untrusted], gaps, testing },
 	});
-	const two = new TwinNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
+	const two = new FakeNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
 	const lines = await status([one.state(), two.state()]);
 	expect(lines[0]).toMatch(/^node +name +state +largest +frontier +testing +done +to go +tests\/s +twice +peers +keys$/);
 	expect(lines[1]).toMatch(
@@ -69,7 +69,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 });
 
 it("columns stay aligned below names with wide characters", async () => {
-	const states = ["素数", "Noll"].map((name, index) => new TwinNode(5_001 + index, { name }).state());
+	const states = ["素数", "Noll"].map((name, index) => new FakeNode(5_001 + index, { name }).state());
 	const [, wide, narrow] = await status(states);
 	expect(wide!.indexOf("awake") + "素数".length).toBe(narrow!.indexOf("awake"));
 });
@@ -106,8 +106,8 @@ it("values that an older node or another program does not report are shown as un
 });
 
 it("a node that does not answer is named below the others", async () => {
-	const twin = new TwinNode(5_001);
-	const http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: twin, control: twin });
+	const fake = new FakeNode(5_001);
+	const http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake });
 	const nodes = [
 		{ url: http.url, port: 5_001 },
 		{ url: `http://127.0.0.1:${await freePorts()}`, port: 5_002 },

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
 import { SharedChecks } from "../../src/daemon/shared-checks.ts";
 import type { Input } from "../../src/node/events.ts";
-import { EngineTwin } from "../engine/engine-twin.ts";
+import { FakeEngine } from "../engine/fake-engine.ts";
 
-function start(engine: EngineTwin, checkEngine = new EngineTwin({ automatic: true })): { adapter: EngineAdapter; inputs: unknown[] } {
+function start(engine: FakeEngine, checkEngine = new FakeEngine({ automatic: true })): { adapter: EngineAdapter; inputs: unknown[] } {
 	const inputs: unknown[] = [];
 	const proof = { power: 7, bytes: 1_000, hash: "its hash" };
 	const proofs = {
@@ -28,7 +28,7 @@ function start(engine: EngineTwin, checkEngine = new EngineTwin({ automatic: tru
 }
 
 test("each test is answered once and counted", async () => {
-	const { adapter, inputs } = start(new EngineTwin({ automatic: true, parallel: 3 }));
+	const { adapter, inputs } = start(new FakeEngine({ automatic: true, parallel: 3 }));
 	for (const exponent of [11, 13, 23]) adapter.test(exponent);
 	await turn();
 	expect(inputs).toMatchObject([
@@ -40,7 +40,7 @@ test("each test is answered once and counted", async () => {
 });
 
 test("a cancelled test is never answered, and can be requested again", async () => {
-	const engine = new EngineTwin();
+	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
 	adapter.test(521);
 	adapter.cancel(521);
@@ -58,7 +58,7 @@ test("a cancelled test is never answered, and can be requested again", async () 
 });
 
 test("the proof of a test is deleted if the test is cancelled while the file is copied", async () => {
-	const engine = new EngineTwin();
+	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
 	const result = { exponent: 521, kind: "PRP", prime: false, res64: "A".repeat(16), shift: 1, proof: { file: "M521-7.new", power: 7 } };
 	for (const isCancelled of [false, true]) {
@@ -72,7 +72,7 @@ test("the proof of a test is deleted if the test is cancelled while the file is 
 });
 
 test("shows the running tests with their progress and remaining time", async () => {
-	const engine = new EngineTwin();
+	const engine = new FakeEngine();
 	const { adapter } = start(engine);
 	adapter.test(521);
 	await turn();
@@ -87,7 +87,7 @@ test("shows the running tests with their progress and remaining time", async () 
 });
 
 test("an error of the engine is reported, and answers the test", async () => {
-	const engine = new EngineTwin();
+	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
 	adapter.test(521);
 	await turn();
@@ -98,8 +98,8 @@ test("an error of the engine is reported, and answers the test", async () => {
 
 test("a claimed prime is tested by the processes of the search if their tests are short, and otherwise in another one", async () => {
 	for (const secondsPerTest of [0.1, 10]) {
-		const engine = new EngineTwin({ secondsPerTest });
-		const checkEngine = new EngineTwin();
+		const engine = new FakeEngine({ secondsPerTest });
+		const checkEngine = new FakeEngine();
 		const { adapter } = start(engine, checkEngine);
 		adapter.test(607);
 		await turn();
@@ -110,7 +110,7 @@ test("a claimed prime is tested by the processes of the search if their tests ar
 });
 
 test("a claimed prime is tested in another process if the search tests nothing", async () => {
-	const { adapter, inputs } = start(new EngineTwin());
+	const { adapter, inputs } = start(new FakeEngine());
 	adapter.check(2203);
 	adapter.check(2207);
 	await turn();
@@ -123,7 +123,7 @@ test("a claimed prime is tested in another process if the search tests nothing",
 
 test("a claimed prime is not tested while the search tests the same exponent, unless that test is cancelled", async () => {
 	for (const isCancelled of [false, true]) {
-		const engine = new EngineTwin();
+		const engine = new FakeEngine();
 		const { adapter, inputs } = start(engine);
 		adapter.test(2203);
 		await turn();
@@ -140,7 +140,7 @@ test("a claimed prime is not tested while the search tests the same exponent, un
 
 test("the search can test an exponent again, and cancel that test, while the claim that the exponent gives a prime is tested", async () => {
 	for (const isCancelled of [false, true]) {
-		const [engine, checkEngine] = [new EngineTwin({ secondsPerTest: 10 }), new EngineTwin()];
+		const [engine, checkEngine] = [new FakeEngine({ secondsPerTest: 10 }), new FakeEngine()];
 		const { adapter, inputs } = start(engine, checkEngine);
 		adapter.test(2203);
 		await turn();
@@ -160,7 +160,7 @@ test("the search can test an exponent again, and cancel that test, while the cla
 });
 
 test("a claimed prime is tested if that is fast, instead of looked up in the list", async () => {
-	const { adapter, inputs } = start(new EngineTwin());
+	const { adapter, inputs } = start(new FakeEngine());
 	for (const exponent of [2203, 2207]) adapter.check(exponent);
 	await turn();
 	expect(inputs).toMatchObject([{ verdict: "prime" }, { verdict: "composite" }]);
@@ -168,7 +168,7 @@ test("a claimed prime is tested if that is fast, instead of looked up in the lis
 });
 
 test("a small claimed prime is tested without the engine", async () => {
-	const engine = new EngineTwin({ automatic: false });
+	const engine = new FakeEngine({ automatic: false });
 	const { adapter, inputs } = start(engine, engine);
 	for (const exponent of [2, 3, 11, 13, 1277, 1279]) adapter.check(exponent);
 	await turn();
@@ -184,21 +184,21 @@ test("a small claimed prime is tested without the engine", async () => {
 });
 
 test("in a cluster one process tests all claimed primes; a node does not wait for it after the signal to stop", async () => {
-	const checks = new SharedChecks(new EngineTwin());
+	const checks = new SharedChecks(new FakeEngine());
 	const asked: unknown[] = [];
 	checks.sendToCluster = (check) => asked.push(check);
 	const shown: number[] = [];
 	const answer = checks.test(2207, { onOverall: ({ exponent }) => shown.push(exponent) });
 	expect([asked, shown]).toEqual([[{ type: "check", exponent: 2207 }], [2207]]);
-	const result = await new EngineTwin({ automatic: true }).test(2207);
+	const result = await new FakeEngine({ automatic: true }).test(2207);
 	checks.onAnswer({ type: "check", exponent: 2207, result });
 	expect(await answer).toEqual(result);
 	await expect(checks.test(2213, { signal: AbortSignal.abort(new Error("too long")) })).rejects.toThrow("too long");
 });
 
 test("if the test of a claimed prime fails, that is reported, and the claim stays unverified", async () => {
-	const checkEngine = new EngineTwin();
-	const { adapter, inputs } = start(new EngineTwin(), checkEngine);
+	const checkEngine = new FakeEngine();
+	const { adapter, inputs } = start(new FakeEngine(), checkEngine);
 	adapter.check(2207);
 	await turn();
 	checkEngine.fail(2207, "no memory");

@@ -5,13 +5,13 @@ import { SearchRate } from "../../src/daemon/reports/search-rate.ts";
 import { createSearchReport } from "../../src/daemon/reports/search-state.ts";
 import { stripBounds, stripState } from "../../src/daemon/reports/strip.ts";
 import { Knowledge } from "../../src/search/knowledge/knowledge.ts";
-import type { DaemonTwin } from "../simulation/daemon-twin.ts";
+import type { SimulatedDaemon } from "../simulation/simulated-daemon.ts";
 import { SharedNetwork } from "../simulation/shared-network.ts";
 
 const SEED = 7;
 const RANGE = { from: 20_000, to: 24_000 };
 
-function reportOf(network: SharedNetwork, daemon: DaemonTwin): ReturnType<typeof createSearchReport> {
+function reportOf(network: SharedNetwork, daemon: SimulatedDaemon): ReturnType<typeof createSearchReport> {
 	return createSearchReport({
 		key: daemon.key,
 		...RANGE,
@@ -34,7 +34,7 @@ it("contains no gap below the search range", () => {
 
 describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
-	const [daemon] = network.daemons as [DaemonTwin];
+	const [daemon] = network.daemons as [SimulatedDaemon];
 
 	it("contains the progress, the leases and the trusted keys during the search", () => {
 		network.start();

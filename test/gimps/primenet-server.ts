@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 
 type Fields = Readonly<Record<string, string | number>>;
 
-export interface PlayedServer {
+export interface FakeServer {
 	readonly url: string;
 	/** The parameters of all requests in order. Parameter t is the kind of request. */
 	readonly calls: readonly Record<string, string>[];
@@ -14,7 +14,7 @@ export interface PlayedServer {
 	close(): Promise<void>;
 }
 
-export interface PlayedServerOptions {
+export interface FakeServerOptions {
 	/** Assignments to hand out, in this order. */
 	readonly work: Fields[];
 	readonly certificates: Fields[];
@@ -24,7 +24,7 @@ export interface PlayedServerOptions {
 	readonly fault?: (call: Readonly<Record<string, string>>) => number | "lost" | undefined;
 }
 
-export async function playServer({ work, certificates, startValue, fault = () => undefined }: PlayedServerOptions): Promise<PlayedServer> {
+export async function startFakeServer({ work, certificates, startValue, fault = () => undefined }: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
 	const proofs = new Map<string, Buffer>();
 	const parts = new Map<string, Buffer>();

@@ -8,7 +8,7 @@ import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import type { ResidueResult } from "../../src/engine/engine.ts";
 import { Workers } from "../../src/gimps/workers.ts";
 import { until } from "../end-to-end/until.ts";
-import { EngineTwin } from "../engine/engine-twin.ts";
+import { FakeEngine } from "../engine/fake-engine.ts";
 import { certificateHash, littleEndian } from "../engine/proof/plain-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
 
@@ -29,7 +29,7 @@ const prime = (exponent: number): ResidueResult => ({
 
 describe("the workers of a folder", () => {
 	let folder = "";
-	let engine = new EngineTwin();
+	let engine = new FakeEngine();
 	let stop = new AbortController();
 	let isPaused = false;
 	let workers: Workers;
@@ -39,7 +39,7 @@ describe("the workers of a folder", () => {
 	beforeEach(async () => {
 		folder = await mkdtemp(join(tmpdir(), "workers-"));
 		await mkdir(join(folder, "gimps-data"));
-		[engine, stop, isPaused, logged] = [new EngineTwin({ parallel: 4 }), new AbortController(), false, []];
+		[engine, stop, isPaused, logged] = [new FakeEngine({ parallel: 4 }), new AbortController(), false, []];
 	});
 	afterEach(async () => {
 		stop.abort();

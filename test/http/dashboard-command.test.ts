@@ -3,22 +3,22 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../src/http/serve.ts";
 import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
 import { until } from "../end-to-end/until.ts";
-import { TwinNode } from "./twin-node.ts";
+import { FakeNode } from "./fake-node.ts";
 
 describe("gimps-node dashboard", () => {
-	let twin: TwinNode;
+	let fake: FakeNode;
 	let http: Dashboard;
 
 	beforeEach(async () => {
-		twin = new TwinNode(5001);
-		http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: twin, control: twin });
+		fake = new FakeNode(5001);
+		http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake });
 	});
 	afterEach(() => http.close());
 
 	test("shows the given nodes, and ends in order", async () => {
 		const dashboard = new DaemonProcess(["dashboard", "--nodes", http.url, "--http", "0"]);
 		const url = await until("it tells its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
-		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(twin.state());
+		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(fake.state());
 		expect(await dashboard.end("SIGTERM")).toEqual({ code: 0, signal: null });
 		expect(dashboard.stdout).toBe("");
 	});
@@ -30,7 +30,7 @@ describe("gimps-node dashboard", () => {
 			program: [process.execPath, `${ROOT}bin/gimps-node.js`],
 		});
 		const url = await until("it tells its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
-		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(twin.state());
+		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(fake.state());
 		await dashboard.end("SIGTERM");
 	});
 

@@ -10,19 +10,19 @@ import type { Find } from "../../src/http/finds.ts";
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { ask, eventsUntil } from "./http.ts";
-import { TwinCluster } from "./twin-cluster.ts";
-import { pingEntry, TwinNode } from "./twin-node.ts";
+import { FakeCluster } from "./fake-cluster.ts";
+import { pingEntry, FakeNode } from "./fake-node.ts";
 
-let twins: TwinNode[];
+let fakes: FakeNode[];
 let https: Dashboard[];
 let cluster: Dashboard;
 
 /** Restarts on the same port, which lies outside the range from which the system assigns ports. */
-const serveTwin = (twin: TwinNode, port: number) => startNodeHttp({ host: "127.0.0.1", port, view: twin, control: twin });
+const serveFakeNode = (fake: FakeNode, port: number) => startNodeHttp({ host: "127.0.0.1", port, view: fake, control: fake });
 
 beforeEach(async () => {
-	twins = [5001, 5002].map((id) => new TwinNode(id));
-	https = await Promise.all(twins.map(async (twin) => serveTwin(twin, await freePorts())));
+	fakes = [5001, 5002].map((id) => new FakeNode(id));
+	https = await Promise.all(fakes.map(async (fake) => serveFakeNode(fake, await freePorts())));
 	cluster = await startClusterHttp({
 		host: "127.0.0.1",
 		port: 0,
@@ -41,15 +41,15 @@ afterEach(async () => {
 
 describe("/PORT/ENDPOINT", () => {
 	test("forwards the endpoints of each node, also if its id was not configured", async () => {
-		expect(JSON.parse((await ask(`${cluster.url}/5001/state`)).body)).toEqual(twins[0]?.state());
-		expect(JSON.parse((await ask(`${cluster.url}/5002/state`)).body)).toEqual(twins[1]?.state());
+		expect(JSON.parse((await ask(`${cluster.url}/5001/state`)).body)).toEqual(fakes[0]?.state());
+		expect(JSON.parse((await ask(`${cluster.url}/5002/state`)).body)).toEqual(fakes[1]?.state());
 		expect(await ask(`${cluster.url}/5002/sleep`, "POST")).toMatchObject({ status: 200, body: "OK" });
-		expect(twins[1]?.pressed).toEqual(["sleep"]);
+		expect(fakes[1]?.pressed).toEqual(["sleep"]);
 		expect((await ask(`${cluster.url}/5001/metrics`)).body).toContain("gimps_node_awake");
 	});
 
 	test("streams a node's events", async () => {
-		twins[0]?.log(pingEntry(1, 5002, 5001));
+		fakes[0]?.log(pingEntry(1, 5002, 5001));
 		const events = await eventsUntil(`${cluster.url}/5001/events`, ({ event }) => event === "message");
 		expect(events.map(({ event }) => event)).toEqual(["state", "message"]);
 	});
@@ -99,7 +99,7 @@ describe("/PORT/ENDPOINT", () => {
 	});
 
 	test("lists the commands for a cluster if one is unknown", async () => {
-		const control = new TwinCluster([5001]);
+		const control = new FakeCluster([5001]);
 		const lab = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [], cluster: control });
 		https.push(lab);
 		for (const [method, path] of [
@@ -124,13 +124,13 @@ describe("/PORT/ENDPOINT", () => {
 	test("refuses requests from other websites", async () => {
 		expect((await ask(`${cluster.url}/5001/sleep`, "POST", { origin: "http://evil.example" })).status).toBe(403);
 		expect((await ask(`${cluster.url}/nodes/events`, "GET", { host: "evil.example" })).status).toBe(403);
-		expect(twins[0]?.pressed).toEqual([]);
+		expect(fakes[0]?.pressed).toEqual([]);
 	});
 });
 
 describe("/nodes/events", () => {
 	test("merges all nodes into one stream", async () => {
-		for (const [index, twin] of twins.entries()) twin.log(pingEntry(index, 5003, twin.current.id));
+		for (const [index, fake] of fakes.entries()) fake.log(pingEntry(index, 5003, fake.current.id));
 		const events = await eventsUntil(
 			`${cluster.url}/nodes/events`,
 			(_, all) => all.filter(({ event }) => event === "message").length === 2,
@@ -154,8 +154,8 @@ describe("/nodes/events", () => {
 	});
 
 	test("reports that a node has stopped, and that it is back", async () => {
-		const [twin] = twins;
-		if (twin === undefined) throw new Error("no twin");
+		const [fake] = fakes;
+		if (fake === undefined) throw new Error("no fake");
 		let step = 0;
 		const port = Number(new URL(https[0]?.url ?? "").port);
 		const events = await eventsUntil(`${cluster.url}/nodes/events`, ({ event, data }) => {
@@ -165,7 +165,7 @@ describe("/nodes/events", () => {
 				void https[0]?.close();
 			} else if (event === "reach" && node === 0 && !reachable && step === 1) {
 				step = 2;
-				void serveTwin(twin, port).then((http) => https.push(http));
+				void serveFakeNode(fake, port).then((http) => https.push(http));
 			}
 			return event === "state" && node === 0 && step === 2;
 		});
@@ -196,8 +196,8 @@ describe("/nodes/events", () => {
 	});
 
 	test("on the page of a single node contains this node and the given peers", async () => {
-		const [first] = twins;
-		if (first === undefined) throw new Error("no twin");
+		const [first] = fakes;
+		if (first === undefined) throw new Error("no fake");
 		const own = await startNodeHttp({ host: "127.0.0.1", port: 0, view: first, control: first, peerUrls: [https[1]?.url ?? ""] });
 		https.push(own);
 		const events = await eventsUntil(`${own.url}/nodes/events`, (_, all) => all.filter(({ event }) => event === "state").length === 2);
@@ -213,8 +213,8 @@ describe("/nodes/events", () => {
 		const open = () => startClusterHttp({ host: "127.0.0.1", port: 0, nodes, findsFile: join(folder, "finds.jsonl") });
 		const finds = async (server: Dashboard): Promise<Find[]> => JSON.parse((await ask(`${server.url}/nodes/finds`)).body);
 		const message = { ...pingEntry(7, 5001, 5002, false), msg_type: "PRIME", ttl: 2, data: 521 };
-		twins[0]?.log(message);
-		twins[0]?.set({ discoveries: [{ exponent: 521, finder: 5001, timestamp: 100 }] });
+		fakes[0]?.log(message);
+		fakes[0]?.set({ discoveries: [{ exponent: 521, finder: 5001, timestamp: 100 }] });
 		const first = await open();
 		await expect.poll(() => finds(first)).toHaveLength(1);
 		const told = await finds(first);
@@ -240,13 +240,13 @@ describe("/nodes/events", () => {
 	});
 
 	test("corrects the times of a node whose clock is wrong", async () => {
-		const twin = twins[0]!;
+		const fake = fakes[0]!;
 		const wrongNow = () => Date.now() / 1_000 - 3_600;
-		const rightFinds = twin.finds.bind(twin);
-		twin.finds = (after) => ({ ...rightFinds(after), now: wrongNow() });
+		const rightFinds = fake.finds.bind(fake);
+		fake.finds = (after) => ({ ...rightFinds(after), now: wrongNow() });
 		// One prime was found before the clock was set back, and one after that.
 		const times = [Date.now() / 1_000 - 60, wrongNow()];
-		twin.set({ discoveries: times.map((timestamp, index) => ({ exponent: [521, 607][index]!, finder: 5001, timestamp })) });
+		fake.set({ discoveries: times.map((timestamp, index) => ({ exponent: [521, 607][index]!, finder: 5001, timestamp })) });
 		const isFind = ({ event }: { readonly event: string }): boolean => event === "find";
 		const events = await eventsUntil(`${cluster.url}/nodes/events`, (_, all) => all.filter(isFind).length === 2);
 		const ages = events.filter(isFind).map(({ data }) => Date.now() / 1_000 - JSON.parse(data).found);

@@ -8,26 +8,26 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../src/http/serve.ts";
 import { until } from "../end-to-end/until.ts";
 import { ask, eventsUntil } from "./http.ts";
-import { IDLE, pingEntry, TwinNode } from "./twin-node.ts";
+import { IDLE, pingEntry, FakeNode } from "./fake-node.ts";
 
-let twin: TwinNode;
+let fake: FakeNode;
 let http: Dashboard;
 
 beforeEach(async () => {
-	twin = new TwinNode(5001);
-	http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: twin, control: twin });
+	fake = new FakeNode(5001);
+	http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake });
 });
 
 afterEach(() => http.close());
 
 describe("endpoints of a node", () => {
 	test("return the state and the log as JSON", async () => {
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		const state = await ask(`${http.url}/state`);
 		expect(state.headers["content-type"]).toContain("application/json");
 		expect(state.headers["x-content-type-options"]).toBe("nosniff");
-		expect(JSON.parse(state.body)).toEqual(twin.state());
-		expect(JSON.parse((await ask(`${http.url}/message_log`)).body)).toEqual(twin.messageLog());
+		expect(JSON.parse(state.body)).toEqual(fake.state());
+		expect(JSON.parse((await ask(`${http.url}/message_log`)).body)).toEqual(fake.messageLog());
 	});
 
 	test("send no Connection header, which simple proxies would forward by mistake", async () => {
@@ -50,7 +50,7 @@ describe("endpoints of a node", () => {
 
 	test("refuse and report further connections if there are many, until some of them end", async () => {
 		let refused = 0;
-		const bounded = await startNodeHttp({ host: "127.0.0.1", port: 0, view: twin, control: twin, onRefused: () => refused++ });
+		const bounded = await startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake, onRefused: () => refused++ });
 		const sockets = Array.from({ length: 200 }, () => connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}));
 		await expect.poll(() => refused).toBe(200 - 128);
 		for (const socket of sockets) socket.destroy();
@@ -72,7 +72,7 @@ describe("endpoints of a node", () => {
 
 	test("answer also while there are many WebSockets", async () => {
 		const taken: Duplex[] = [];
-		const options = { host: "127.0.0.1", port: 0, view: twin, control: twin };
+		const options = { host: "127.0.0.1", port: 0, view: fake, control: fake };
 		const visited = await startNodeHttp({ ...options, upgrade: (_question, _request, socket) => void taken.push(socket) });
 		const { host, port } = new URL(visited.url);
 		for (let count = 0; count < 200; count++)
@@ -86,7 +86,7 @@ describe("endpoints of a node", () => {
 	});
 
 	test("answer other requests after an error in one of them", async () => {
-		twin.state = () => {
+		fake.state = () => {
 			throw new Error("a fault of this test");
 		};
 		expect((await ask(`${http.url}/state`)).status).toBe(500);
@@ -97,19 +97,19 @@ describe("endpoints of a node", () => {
 		for (const button of ["sleep", "wake_up", "reset"]) {
 			expect(await ask(`${http.url}/${button}`, "POST")).toMatchObject({ status: 200, body: "OK" });
 		}
-		expect(twin.pressed).toEqual(["sleep", "wake_up", "reset"]);
+		expect(fake.pressed).toEqual(["sleep", "wake_up", "reset"]);
 	});
 
 	test("rumour starts a test broadcast with the given hops, and returns its message id", async () => {
 		expect(await ask(`${http.url}/rumour?hops=3`, "POST")).toMatchObject({
 			status: 200,
-			body: `{"msg_originator":5001,"msg_id":${twin.current.msg_id}}`,
+			body: `{"msg_originator":5001,"msg_id":${fake.current.msg_id}}`,
 		});
 		expect((await ask(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
 		expect((await ask(`${http.url}/rumour`, "POST")).status).toBe(200);
 		for (const hops of ["0", "5", "x", "-1", "1e0"]) expect((await ask(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
-		expect(twin.pressed).toEqual(["rumour 3", "rumour 1", "rumour null"]);
-		twin.set({ awake: false });
+		expect(fake.pressed).toEqual(["rumour 3", "rumour 1", "rumour null"]);
+		fake.set({ awake: false });
 		expect(await ask(`${http.url}/rumour`, "POST")).toMatchObject({
 			status: 409,
 			body: '{"error":"the node is asleep: wake it up first"}',
@@ -125,18 +125,18 @@ describe("endpoints of a node", () => {
 		expect((await ask(`${http.url}/sleep`, "POST", { "sec-fetch-site": "cross-site" })).status).toBe(403);
 		expect((await ask(`${http.url}/sleep`, "POST", { host: "evil.example" })).status).toBe(403);
 		expect((await ask(`${http.url}/state`, "GET", { host: "evil.example" })).status).toBe(403);
-		expect(twin.pressed).toEqual([]);
+		expect(fake.pressed).toEqual([]);
 		expect((await ask(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" })).status).toBe(200);
 	});
 
 	test("the node also serves its endpoints at /PORT/ENDPOINT, for its own page", async () => {
 		expect(JSON.parse((await ask(`${http.url}/nodes`)).body)).toMatchObject([{ node: 0, url: http.url, id: 5001 }]);
-		expect(JSON.parse((await ask(`${http.url}/5001/state`)).body)).toEqual(twin.state());
+		expect(JSON.parse((await ask(`${http.url}/5001/state`)).body)).toEqual(fake.state());
 	});
 
 	test("metrics have the present values at each scrape", async () => {
 		await ask(`${http.url}/metrics`);
-		twin.counts = { ...twin.counts, duplicates: 42 };
+		fake.counts = { ...fake.counts, duplicates: 42 };
 		const { body, headers } = await ask(`${http.url}/metrics`);
 		expect(headers["content-type"]).toContain("text/plain");
 		expect(body).toContain('gimps_node_duplicate_messages_total{node="5001",name="node 5001"} 42');
@@ -146,7 +146,7 @@ describe("endpoints of a node", () => {
 	});
 
 	test("metrics contain the shared search, and no values that were not measured yet", async () => {
-		twin.set({ search: { ...IDLE, frontier: 61_553, keys: { known: 3, stranger: 1, wrong: 0, forked: 0 } } });
+		fake.set({ search: { ...IDLE, frontier: 61_553, keys: { known: 3, stranger: 1, wrong: 0, forked: 0 } } });
 		for (let scrape = 0; scrape < 2; scrape++) {
 			const { body } = await ask(`${http.url}/metrics`);
 			expect(body).toContain('gimps_node_search_frontier_exponent{node="5001",name="node 5001"} 61553');
@@ -168,7 +168,7 @@ describe("endpoints of a node", () => {
 			done: 0.25,
 			to_go: 3,
 		} as const;
-		twin.set({ search: { ...IDLE, testing: [running, { ...running, exponent: 9_697 }] } });
+		fake.set({ search: { ...IDLE, testing: [running, { ...running, exponent: 9_697 }] } });
 		const { body } = await ask(`${http.url}/metrics`);
 		const label = '{place="1",node="5001",name="node 5001"}';
 		expect(body).toContain(`gimps_node_test_exponent${label} 9697`);
@@ -176,13 +176,13 @@ describe("endpoints of a node", () => {
 		expect(body).toContain(`gimps_node_test_iteration_seconds${label} 0.004`);
 		expect(body).toContain(`gimps_node_test_remaining_seconds${label} 3`);
 		expect(body).toContain('gimps_node_compute_cpu_seconds_total{node="5001",name="node 5001"} 2.5');
-		twin.set({ search: IDLE });
+		fake.set({ search: IDLE });
 		expect((await ask(`${http.url}/metrics`)).body).not.toMatch(/^gimps_node_test_exponent/m);
 	});
 
 	test("metrics have a limited number of message types, whatever peers send", async () => {
 		const types = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`TYPE${index}`, 1]));
-		twin.counts = { ...twin.counts, messages_received: types };
+		fake.counts = { ...fake.counts, messages_received: types };
 		const { body } = await ask(`${http.url}/metrics`);
 		expect(body.match(/^gimps_node_messages_received_total/gm)).toHaveLength(65);
 		expect(body).toContain('gimps_node_messages_received_total{type="other",node="5001",name="node 5001"} 436');
@@ -208,34 +208,34 @@ describe("events of a node", () => {
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
 		for (const method of ["GET", "HEAD"]) socket.write(`${method} /events HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`);
 		await expect.poll(() => answers).toMatch(/event: state/);
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		await expect.poll(() => answers).toMatch(/event: message/);
 		socket.destroy();
 		expect((await ask(`${http.url}/healthz`)).status).toBe(200);
 	});
 
 	test("start with the state and the log, followed by batches of new entries in order", async () => {
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		const events = await eventsUntil(`${http.url}/events`, (_, all) => {
 			const batches = all.filter(({ event }) => event === "message").length;
-			if (batches === 1) for (const id of [2, 3, 4]) twin.log(pingEntry(id, 5002, 5001));
+			if (batches === 1) for (const id of [2, 3, 4]) fake.log(pingEntry(id, 5002, 5001));
 			return batches === 2;
 		});
 		expect(events.map(({ event }) => event)).toEqual(["state", "message", "message"]);
-		expect(JSON.parse(events[0]?.data ?? "")).toEqual(twin.state());
+		expect(JSON.parse(events[0]?.data ?? "")).toEqual(fake.state());
 		expect(JSON.parse(events[2]?.data ?? "").map((entry: { msg_id: number }) => entry.msg_id)).toEqual([2, 3, 4]);
 	});
 
 	test("continue after the last event that a reconnecting reader has received", async () => {
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		const before = await eventsUntil(`${http.url}/events`, ({ event }) => event === "message");
-		twin.log(pingEntry(2, 5002, 5001));
+		fake.log(pingEntry(2, 5002, 5001));
 		const after = await eventsUntil(`${http.url}/events`, ({ event }) => event === "message", { "last-event-id": before.at(-1)?.id ?? "" });
 		expect(JSON.parse(after.at(-1)?.data ?? "").map((entry: { msg_id: number }) => entry.msg_id)).toEqual([2]);
 	});
 
 	test("contain the state only if it has changed, and at most once a second", async () => {
-		const changing = setInterval(() => twin.set({ msg_id: twin.current.msg_id + 1 }), 20);
+		const changing = setInterval(() => fake.set({ msg_id: fake.current.msg_id + 1 }), 20);
 		const start = performance.now();
 		await eventsUntil(`${http.url}/events`, (_, all) => all.length === 3);
 		clearInterval(changing);
@@ -243,7 +243,7 @@ describe("events of a node", () => {
 		await delay(1_100);
 		const quiet = eventsUntil(`${http.url}/events`, ({ event }) => event === "message");
 		await delay(2_200);
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		expect((await quiet).filter(({ event }) => event === "state")).toHaveLength(1);
 	});
 
@@ -260,12 +260,12 @@ describe("events of a node", () => {
 		const entry = { ...pingEntry(1, 5002, 5001), padding: "x".repeat(20_000) };
 		// The operating system buffers some megabytes as well.
 		for (let batch = 0; batch < 30; batch++) {
-			for (let index = 0; index < 50; index++) twin.log(entry);
+			for (let index = 0; index < 50; index++) fake.log(entry);
 			await delay(110);
 		}
 		await once(stopped.resume(), "close");
 		expect(reader.closed).toBe(false);
-		twin.log(pingEntry(77, 5002, 5001));
+		fake.log(pingEntry(77, 5002, 5001));
 		const back = read();
 		let text = "";
 		back.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
@@ -282,7 +282,7 @@ describe("events of a node", () => {
 describe("opening and closing", () => {
 	test("a port in use rejects with the system's error", async () => {
 		const port = Number(new URL(http.url).port);
-		const second = new TwinNode(5002);
+		const second = new FakeNode(5002);
 		await expect(startNodeHttp({ host: "127.0.0.1", port, view: second, control: second })).rejects.toMatchObject({ code: "EADDRINUSE" });
 		expect(second.listeners).toBe(0);
 	});
@@ -296,6 +296,6 @@ describe("opening and closing", () => {
 		await Promise.all([http.close(), http.close()]);
 		await http.close();
 		expect(["ended", "cut"]).toContain(await ended);
-		expect(twin.listeners).toBe(0);
+		expect(fake.listeners).toBe(0);
 	});
 });

@@ -8,7 +8,7 @@ import type { Options } from "../../src/config/reading.ts";
 import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
 import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
 import { createNodeMetrics } from "../../src/http/metrics.ts";
-import { IDLE, TwinNode } from "../http/twin-node.ts";
+import { IDLE, FakeNode } from "../http/fake-node.ts";
 
 interface Option {
 	/** The value if the option is not given. */
@@ -62,7 +62,7 @@ export async function surface(): Promise<Surface> {
 			.filter((word) => !/^\[(string|boolean|number|default|required)\]$/.test(word))
 			.toSorted();
 	}
-	const twin = new TwinNode(5_001, {
+	const fake = new FakeNode(5_001, {
 		search: {
 			...IDLE,
 			testing: [
@@ -70,7 +70,7 @@ export async function surface(): Promise<Surface> {
 			],
 		},
 	});
-	const text = await createNodeMetrics(twin).text();
+	const text = await createNodeMetrics(fake).text();
 	return {
 		options,
 		words,

@@ -1,7 +1,7 @@
 // Attacks by untrusted keys, each on a small network of its own. Each function throws if the attack succeeds.
 import { strict as assert } from "node:assert";
-import { keyOf } from "./crypto-twin.ts";
-import type { DaemonTwin } from "./daemon-twin.ts";
+import { keyOf } from "./simulated-crypto.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { Thief } from "./thief.ts";
@@ -58,7 +58,7 @@ function outvote(seed: number, isProving: boolean): void {
 function leaveWithProofs(seed: number): void {
 	const search = { from: 300_000, to: 304_000, secondsPerTest: 240, spread: 2 };
 	const network = new SharedNetwork({ seed, nodes: 3, ...search, isWatched: false, isProving: () => true });
-	const [laptop, slow, newNode] = network.daemons as [DaemonTwin, DaemonTwin, DaemonTwin];
+	const [laptop, slow, newNode] = network.daemons as [SimulatedDaemon, SimulatedDaemon, SimulatedDaemon];
 	// This node never finishes a test, so nobody can trust it.
 	slow.isIdle = true;
 	laptop.up();
@@ -148,7 +148,7 @@ class PrimeSearch {
 	}
 
 	/** Expects that the range is finished, and that five minutes later these nodes credit the finder. */
-	expectCredit(daemons: readonly DaemonTwin[] = this.network.daemons): void {
+	expectCredit(daemons: readonly SimulatedDaemon[] = this.network.daemons): void {
 		this.network.untilSettled(20 * MINUTE_MS, daemons);
 		this.network.run(5 * MINUTE_MS);
 		for (const { port, node } of daemons)
@@ -229,7 +229,7 @@ function holdBack(seed: number): void {
 function misleadNewcomer(seed: number): void {
 	const search = new PrimeSearch(seed);
 	const { silent } = search.network.connections;
-	const [newNode, ...old] = search.network.daemons.toReversed() as [DaemonTwin, ...DaemonTwin[]];
+	const [newNode, ...old] = search.network.daemons.toReversed() as [SimulatedDaemon, ...SimulatedDaemon[]];
 	for (const daemon of old) daemon.up();
 	search.expectCredit(old);
 	const attackers = [77, 78, 79, 80].map((port) => new Thief({ port, victims: search.ports }, search.network));

@@ -1,7 +1,7 @@
 // Simulates ordinary churn: nodes leave, half of them by a crash, and return a minute later; connections break.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
-import type { DaemonTwin } from "./daemon-twin.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import type { Connections } from "./connections.ts";
 
 /** The average time that a node stays. */
@@ -21,7 +21,7 @@ export interface ChurnDependencies {
 	readonly clock: Clock;
 	readonly chance: SeededRandom;
 	readonly connections: Connections;
-	readonly daemons: readonly DaemonTwin[];
+	readonly daemons: readonly SimulatedDaemon[];
 }
 
 export class Churn {
@@ -49,7 +49,7 @@ export class Churn {
 		}
 	}
 
-	#leave(daemon: DaemonTwin): void {
+	#leave(daemon: SimulatedDaemon): void {
 		const { clock, chance } = this.#dependencies;
 		if (chance.happens(0.5)) daemon.down(chance.happens(0.5));
 		else daemon.leave();

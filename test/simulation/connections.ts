@@ -1,7 +1,7 @@
 // The simulated connections of src/simulation, with further failures: processes that end, and breaks that both ends notice or only one.
 import { type End, type Host, Connections as PlainConnections } from "../../src/simulation/connections.ts";
 import { Archive } from "./archive.ts";
-import { Signed } from "./crypto-twin.ts";
+import { Signed } from "./simulated-crypto.ts";
 
 export type { Host } from "../../src/simulation/connections.ts";
 

@@ -1,7 +1,7 @@
 // A hostile peer that answers each message of the shared search with garbage: with malformed data of every kind, and with well-formed false statements
 // about other keys and under a valid key of its own. It reconnects whenever it is disconnected.
-import { keyOf, signature } from "./crypto-twin.ts";
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import { keyOf, signature } from "./simulated-crypto.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";
 import { batchText } from "../../src/search/batch.ts";

@@ -1,5 +1,5 @@
 // The common part of all hostile peers: they dial their victims again and again, greet them, and act every two seconds.
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { parseMessage, type Received } from "../../src/protocol/messages/parse.ts";

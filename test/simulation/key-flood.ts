@@ -1,6 +1,6 @@
 // A hostile peer with thousands of valid keys. It announces their journals again and again, and delivers every batch that is requested.
-import { hashOf, keyOf, signature } from "./crypto-twin.ts";
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import { hashOf, keyOf, signature } from "./simulated-crypto.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";
 import { headOf } from "../../src/search/payloads.ts";

@@ -1,7 +1,7 @@
 // A hostile peer that claims false primes in its own name and in those of others, floods, replays messages, breaks the rules, and disconnects.
-import { hashOf, keyOf } from "./crypto-twin.ts";
+import { hashOf, keyOf } from "./simulated-crypto.ts";
 import { FIRST_LIAR } from "./invariants.ts";
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";

@@ -1,5 +1,5 @@
 // An honest but minimal node: it answers, and forwards everything with all its fields, without any check. Other nodes must not penalize it for that.
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { PING_INTERVAL_MS } from "../../src/protocol/base/limits.ts";

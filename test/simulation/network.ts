@@ -2,8 +2,8 @@
 import { strict as assert } from "node:assert";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
-import { DaemonTwin } from "./daemon-twin.ts";
-import type { DaemonTwinOptions, SimulationDependencies } from "./daemon-twin.ts";
+import { SimulatedDaemon } from "./simulated-daemon.ts";
+import type { SimulatedDaemonOptions, SimulationDependencies } from "./simulated-daemon.ts";
 import { FIRST_LIAR, FIRST_NAIVE } from "./invariants.ts";
 import { Liar } from "./liar.ts";
 import { NaiveNode } from "./naive-node.ts";
@@ -25,9 +25,9 @@ export interface NetworkOptions {
 	/** The largest exponent that the nodes can test. */
 	readonly largestTestable: number;
 	/** Options of a shared search; by default each node searches alone. */
-	readonly searchOptions?: Partial<DaemonTwinOptions>;
+	readonly searchOptions?: Partial<SimulatedDaemonOptions>;
 	/** Planted faults of each node. */
-	readonly twin?: Partial<DaemonTwinOptions>;
+	readonly daemonOptions?: Partial<SimulatedDaemonOptions>;
 }
 
 const FIRST_PORT = 5_001;
@@ -36,7 +36,7 @@ export class Network {
 	readonly clock = new Clock();
 	readonly chance: SeededRandom;
 	readonly connections: Connections;
-	daemons: DaemonTwin[] = [];
+	daemons: SimulatedDaemon[] = [];
 	readonly #options: NetworkOptions;
 	readonly #isLocal: boolean;
 	readonly #naive: NaiveNode[] = [];
@@ -58,15 +58,15 @@ export class Network {
 	}
 
 	/** Adds a node that knows the one before it. */
-	addNode(): DaemonTwin {
+	addNode(): SimulatedDaemon {
 		const { daemons, chance } = this;
-		const { isChain, largestTestable, searchOptions, twin } = this.#options;
+		const { isChain, largestTestable, searchOptions, daemonOptions } = this.#options;
 		const index = this.#nodes++;
 		const before = daemons.slice(-1).map(({ port }) => this.#address(port - FIRST_PORT));
 		const another = index > 1 && !isChain ? [this.#address(chance.integer(0, index - 2))] : [];
 		const advertise = this.#isLocal ? null : this.#address(index);
-		const daemon = new DaemonTwin(
-			{ id: FIRST_PORT + index, peers: [...before, ...another], advertise, largestTestable, ...searchOptions, ...twin },
+		const daemon = new SimulatedDaemon(
+			{ id: FIRST_PORT + index, peers: [...before, ...another], advertise, largestTestable, ...searchOptions, ...daemonOptions },
 			this.#simulation,
 		);
 		daemons.push(daemon);

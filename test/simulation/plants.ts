@@ -1,7 +1,7 @@
 // Faults that are put into the nodes to test whether the simulation finds them (mutation testing). A method is replaced, or a simulated part is told to
 // fail. None of these faults is in src. `npm run simulate -- --plant NAME --seeds 100` shows which seed finds a fault, and how to repeat it.
 import type { AttackName } from "./attacks.ts";
-import type { DaemonTwinOptions } from "./daemon-twin.ts";
+import type { SimulatedDaemonOptions } from "./simulated-daemon.ts";
 import { PenaltyScores } from "../../src/protocol/links/penalty-scores.ts";
 import { BaseNode } from "../../src/protocol/base/node.ts";
 import { Peers } from "../../src/protocol/base/peers.ts";
@@ -18,7 +18,7 @@ type Uproot = () => void;
 interface Plant {
 	readonly plant?: () => Uproot;
 	/** Options of each node. */
-	readonly twin?: Partial<DaemonTwinOptions>;
+	readonly daemonOptions?: Partial<SimulatedDaemonOptions>;
 	/** The attack that finds the fault, if random failures do not. */
 	readonly attack?: AttackName;
 }
@@ -65,7 +65,7 @@ const PLANTS = {
 			),
 	},
 	/** A suspended process runs its timers before it reads its sockets. */
-	"eviction-before-reading": { twin: { readsLate: true } },
+	"eviction-before-reading": { daemonOptions: { readsLate: true } },
 	/** Time for which the node itself was suspended counts as silence of its peers. */
 	"own-deafness": { plant: () => replace(Peers.prototype, "extendDeadline", () => () => {}) },
 	/** The forwarder of a false claim is penalized as much as its originator: after the quick check ... */
@@ -147,12 +147,12 @@ export const PLANT_NAMES = Object.keys(PLANTS) as readonly PlantName[];
 /** Calls `play` with the fault in place, and removes it afterwards. attack: the one that finds the fault, if random failures do not. */
 export function withPlant<Result>(
 	name: PlantName | undefined,
-	play: (twin: Partial<DaemonTwinOptions>, attack: AttackName | undefined) => Result,
+	play: (daemonOptions: Partial<SimulatedDaemonOptions>, attack: AttackName | undefined) => Result,
 ): Result {
-	const { plant, twin = {}, attack }: Plant = name === undefined ? {} : PLANTS[name];
+	const { plant, daemonOptions = {}, attack }: Plant = name === undefined ? {} : PLANTS[name];
 	const uproot = plant?.();
 	try {
-		return play(twin, attack);
+		return play(daemonOptions, attack);
 	} finally {
 		uproot?.();
 	}

@@ -2,8 +2,8 @@
 // Tests one dishonest or faulty node among eight honest ones, which lies, does nothing, withholds data or forks its journal. In the end the honest nodes
 // have the right results and have lost little time. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
-import type { DaemonTwin } from "./daemon-twin.ts";
-import { LIES } from "./engine-work-twin.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
+import { LIES } from "./simulated-engine.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import type { SharedSearch } from "../../src/search/shared/shared-search.ts";
@@ -24,7 +24,7 @@ const without = new Map<number, number>();
 class Share {
 	readonly #looks: { readonly blocks: number; readonly ofLiar: number }[] = [];
 
-	constructor({ clock }: SharedNetwork, liar: DaemonTwin, honest: readonly DaemonTwin[]) {
+	constructor({ clock }: SharedNetwork, liar: SimulatedDaemon, honest: readonly SimulatedDaemon[]) {
 		const look = (): void => {
 			for (const { core } of honest) this.#look(clock.now, core.shared!, liar.key);
 			clock.after(5_000, look);
@@ -49,7 +49,7 @@ class Share {
 	}
 }
 
-type Corrupt = (liar: DaemonTwin, network: SharedNetwork) => void;
+type Corrupt = (liar: SimulatedDaemon, network: SharedNetwork) => void;
 
 interface Lived {
 	readonly network: SharedNetwork;
@@ -149,7 +149,7 @@ describe("one dishonest node among eight honest ones", () => {
 	it("uses the same key on two nodes: the fork is detected, and the honest nodes continue", () => {
 		const times = seeds.map((seed) => {
 			const network = new SharedNetwork({ seed, nodes: HONEST + 2, spread: 4, ...RANGE });
-			const [one, other] = network.daemons.slice(HONEST) as [DaemonTwin, DaemonTwin];
+			const [one, other] = network.daemons.slice(HONEST) as [SimulatedDaemon, SimulatedDaemon];
 			other.key = one.key;
 			const events: string[] = [];
 			for (const daemon of [one, other])

@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
-import { DaemonTwin } from "./daemon-twin.ts";
+import { SimulatedDaemon } from "./simulated-daemon.ts";
 import { prpResidueOf, residueOf } from "./residues.ts";
 import { Connections } from "./connections.ts";
 import { primesBetween } from "../search/primes.ts";
@@ -35,7 +35,7 @@ export class SharedNetwork {
 	readonly clock = new Clock();
 	readonly chance: SeededRandom;
 	readonly connections: Connections;
-	readonly daemons: readonly DaemonTwin[];
+	readonly daemons: readonly SimulatedDaemon[];
 	readonly #options: SharedNetworkOptions;
 
 	constructor(options: SharedNetworkOptions) {
@@ -61,7 +61,7 @@ export class SharedNetwork {
 				...(options.links === undefined ? {} : { links: options.links }),
 				...(options.doubleCheck === undefined ? {} : { doubleCheck: options.doubleCheck }),
 			} as const;
-			return new DaemonTwin({ id: FIRST_PORT + index, peers, advertise: null, largestTestable: 1e9, ...searchOptions }, simulation);
+			return new SimulatedDaemon({ id: FIRST_PORT + index, peers, advertise: null, largestTestable: 1e9, ...searchOptions }, simulation);
 		});
 	}
 
@@ -77,7 +77,7 @@ export class SharedNetwork {
 	}
 
 	/** Runs until all of these nodes report that the range is finished. Returns the time. */
-	untilSettled(mostMs: number, daemons: readonly DaemonTwin[] = this.daemons): number {
+	untilSettled(mostMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
 		const end = this.clock.now + mostMs;
 		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isFinished)) {
 			const frontiers = daemons.map(({ core }) => core.shared!.evidence.knowledge.frontier);
@@ -104,7 +104,7 @@ export class SharedNetwork {
 	}
 
 	/** Expects that these nodes have correct results for each exponent, and know every prime. */
-	expectRight(daemons: readonly DaemonTwin[]): void {
+	expectRight(daemons: readonly SimulatedDaemon[]): void {
 		const { from, to } = this.#options;
 		for (const { port, core } of daemons) {
 			const { knowledge } = core.shared!.evidence;

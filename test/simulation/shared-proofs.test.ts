@@ -1,8 +1,8 @@
 // Tests networks whose tests have proofs. Proofs are checked instead of repeating tests, false ones are detected, and if a proof is not available the
 // test is repeated. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
-import type { DaemonTwin } from "./daemon-twin.ts";
-import { LIES } from "./engine-work-twin.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
+import { LIES } from "./simulated-engine.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { isLong } from "../long.ts";
@@ -20,7 +20,7 @@ interface Seen {
 }
 
 /** Runs until the range is finished and no proof is left to check. */
-function live(network: SharedNetwork, honest: readonly DaemonTwin[]): Seen {
+function live(network: SharedNetwork, honest: readonly SimulatedDaemon[]): Seen {
 	const seen: Seen = { verified: [], refused: [] };
 	for (const daemon of honest)
 		daemon.onOutput = (output) => {
@@ -35,7 +35,7 @@ function live(network: SharedNetwork, honest: readonly DaemonTwin[]): Seen {
 	return seen;
 }
 
-function states({ core }: DaemonTwin): Map<string, number> {
+function states({ core }: SimulatedDaemon): Map<string, number> {
 	const { knowledge } = core.shared!.evidence;
 	const counts = new Map<string, number>();
 	for (const exponent of primesBetween(RANGE.from, RANGE.to)) {

@@ -1,8 +1,8 @@
 // Tests the shared search in virtual time, with real cores, drivers and protocol, and with simulated connections, engines, databases and signatures. A
 // failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
-import { DaemonTwin } from "./daemon-twin.ts";
-import { LIES } from "./engine-work-twin.ts";
+import { SimulatedDaemon } from "./simulated-daemon.ts";
+import { LIES } from "./simulated-engine.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import type { SharedNetworkOptions } from "./shared-network.ts";
@@ -176,7 +176,7 @@ describe("nodes that search together", () => {
 		const exponent = 1_000_117;
 		for (const seed of seeds)
 			live({ seed, nodes: 2, from: exponent, to: exponent, secondsPerTest: 1_000 }, (network) => {
-				const [one, other] = network.daemons as [DaemonTwin, DaemonTwin];
+				const [one, other] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 				one.up();
 				network.run(200_000);
 				other.up();
@@ -207,7 +207,7 @@ describe("nodes that search together", () => {
 		for (const seed of seeds) {
 			live({ seed, nodes: 3, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 				const old = { id: 5_100, peers: ["127.0.0.1:5001", "127.0.0.1:5003"], advertise: null, largestTestable: 1e9, workers: 0 };
-				const peer = new DaemonTwin(old, network);
+				const peer = new SimulatedDaemon(old, network);
 				const heard = new Set<string>();
 				peer.onOutput = (output) => {
 					if (output.type === "message-received") heard.add(output.message.msg_type);
@@ -228,7 +228,7 @@ describe("nodes that search together", () => {
 		for (const seed of seeds) {
 			// With the usual share of 1 in 20, a range this small may contain no double check.
 			live({ seed, nodes: 2, from: 20_000, to: 22_000, secondsPerTest: 0.5, doubleCheck: 1 / 4 }, (network) => {
-				const [sound, broken] = network.daemons as [DaemonTwin, DaemonTwin];
+				const [sound, broken] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 				const tests = new Map<number, number>();
 				sound.onTested = (exponent) => void tests.set(exponent, (tests.get(exponent) ?? 0) + 1);
 				const isTrusted = (): boolean => sound.isUp && sound.core.shared!.evidence.trust.trustedKeys.length > 0;

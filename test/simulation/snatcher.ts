@@ -1,7 +1,7 @@
 // A hostile peer that leases every block that others have just leased, each with the one of its many keys that has the highest weight for the block. It
 // never tests anything.
-import { keyOf, signature } from "./crypto-twin.ts";
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import { keyOf, signature } from "./simulated-crypto.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import type { Received } from "../../src/protocol/messages/parse.ts";

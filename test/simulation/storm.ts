@@ -50,13 +50,13 @@ export function planOf(seed: number): Plan {
 
 /** Runs the plan. Throws an error that says what went wrong. */
 export function play(plan: Plan): void {
-	withPlant(plan.plant, (twin, attack) => {
+	withPlant(plan.plant, (daemonOptions, attack) => {
 		if (attack !== undefined) return ATTACKS[attack](plan.seed);
 		const { seed, nodes, minutes, liars, naive, isLoss, search, troubles } = plan;
 		const isShared = search === "shared";
 		const searchOptions = { search, from: FROM, to: TO, secondsPerTest: () => SECONDS_PER_TEST, generateEveryMs: 0 };
 		const largestTestable = isShared ? TO : LARGEST_ALONE;
-		const options = { seed, nodes, liars, naive, isChain: seed % 4 < 2, largestTestable, twin };
+		const options = { seed, nodes, liars, naive, isChain: seed % 4 < 2, largestTestable, daemonOptions };
 		const network = new Network(isShared ? { ...options, searchOptions } : options);
 		for (const daemon of network.daemons) if (network.chance.happens(0.8)) daemon.up();
 		network.suffer(minutes * 60_000, troubles);

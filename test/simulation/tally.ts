@@ -1,6 +1,6 @@
 // Measures what a simulated network did: its tests and how many of them were useful, gaps, and what was sent.
 import type { Clock } from "../../src/simulation/clock.ts";
-import type { DaemonTwin } from "./daemon-twin.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { lineLength, sharedLength } from "./line-length.ts";
 import { refutes } from "./nature.ts";
 import type { Output } from "../../src/node/events.ts";
@@ -43,7 +43,7 @@ export class Tally {
 		this.#clock = clock;
 	}
 
-	watch(daemon: DaemonTwin): void {
+	watch(daemon: SimulatedDaemon): void {
 		daemon.onTested = (exponent) => this.#tested(exponent, daemon.core.shared!.tests.reasonOf(exponent) ?? "cancelled");
 		daemon.onSent = (message, copies) => {
 			const { msg_type } = message;
@@ -80,7 +80,7 @@ export class Tally {
 	}
 
 	/** Called regularly. Looks for open exponents below a finished one on which no node works. */
-	look(daemons: readonly DaemonTwin[]): void {
+	look(daemons: readonly SimulatedDaemon[]): void {
 		const { now } = this.#clock;
 		const up = daemons.filter(({ isUp }) => isUp);
 		const seconds = this.#counts ? (now - this.#lookedAt) / 1_000 : 0;

@@ -1,6 +1,6 @@
 // A hostile peer that finds no primes, but signs each find that it receives with its own low id, again and again. It may also lease blocks.
-import { keyOf, signature } from "./crypto-twin.ts";
-import type { SimulationDependencies } from "./daemon-twin.ts";
+import { keyOf, signature } from "./simulated-crypto.ts";
+import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { primeText } from "../../src/protocol/messages/kinds.ts";

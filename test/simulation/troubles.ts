@@ -1,7 +1,7 @@
 // All failures of a simulated network, by name. A plan (storm.ts) uses some of them, and is reduced by leaving some out.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
-import type { DaemonTwin } from "./daemon-twin.ts";
+import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import type { Connections } from "./connections.ts";
 import { SUSPENDED_MS, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
 
@@ -9,9 +9,9 @@ export interface Scene {
 	readonly clock: Clock;
 	readonly chance: SeededRandom;
 	readonly connections: Connections;
-	readonly daemons: readonly DaemonTwin[];
+	readonly daemons: readonly SimulatedDaemon[];
 	/** The node that is affected. */
-	readonly daemon: DaemonTwin;
+	readonly daemon: SimulatedDaemon;
 }
 
 const TROUBLES = {

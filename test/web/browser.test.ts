@@ -22,7 +22,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	let ports: readonly number[];
 	let url: string;
 	let page: Page;
-	let wrongs: string[];
+	let problems: string[];
 
 	/** Repeats the request, because a busy node may not answer in time. */
 	const ask = <T>(path: string): Promise<T> =>
@@ -55,7 +55,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		browser = await launch();
 		await until("the cluster prints its address", () => cluster.stderr.includes("dashboard: ") || cluster.hasEnded);
 		if (cluster.hasEnded) throw new Error(`the cluster ended: ${cluster.stderr}`);
-		({ page, wrongs } = await openPage(browser, url, { permissions: ["clipboard-read", "clipboard-write"] }));
+		({ page, problems } = await openPage(browser, url, { permissions: ["clipboard-read", "clipboard-write"] }));
 	});
 
 	afterAll(async () => {
@@ -188,7 +188,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		}
 		const after = new Map((await ask<Find[]>("nodes/finds")).map((find) => [find.exponent, find.agreed[node]]));
 		for (const { exponent, agreed } of before) if (after.has(exponent)) expect(after.get(exponent)).toBe(agreed[node]);
-		expect(wrongs).toEqual([]);
+		expect(problems).toEqual([]);
 	});
 
 	test("a click on a node starts a rumour that reaches all others", async () => {

@@ -34,23 +34,23 @@ export function launch(): Promise<Browser> {
 export interface OpenedPage {
 	readonly page: Page;
 	/** Uncaught errors, violations of the content policy, and requests to other origins. */
-	readonly wrongs: string[];
+	readonly problems: string[];
 }
 
 export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<OpenedPage> {
 	const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce", ...options });
 	context.setDefaultTimeout(TIMEOUT_MS);
 	const page = await context.newPage();
-	const wrongs: string[] = [];
-	page.on("pageerror", (error) => wrongs.push(error.message));
+	const problems: string[] = [];
+	page.on("pageerror", (error) => problems.push(error.message));
 	page.on("console", (message) => {
-		if (message.text().includes("Content Security Policy")) wrongs.push(message.text());
+		if (message.text().includes("Content Security Policy")) problems.push(message.text());
 	});
 	page.on("request", (request) => {
-		if (new URL(request.url()).origin !== new URL(url).origin) wrongs.push(`a request went to ${request.url()}`);
+		if (new URL(request.url()).origin !== new URL(url).origin) problems.push(`a request went to ${request.url()}`);
 	});
 	await page.goto(url);
-	return { page, wrongs };
+	return { page, problems };
 }
 
 /** The accessibility faults that axe-core rates serious or critical. rules: check only these. */

@@ -77,7 +77,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 				const back = await student(name);
 				return back?.id === id && back.condition === "judged";
 			});
-		expect([...anna.wrongs, ...ben.wrongs]).toEqual([]);
+		expect([...anna.problems, ...ben.problems]).toEqual([]);
 	});
 
 	test("the class's page fits on a phone, also if a program ended with a long message", async () => {

@@ -23,7 +23,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	const open = async (options: BrowserContextOptions = {}, url = pathToFileURL(file).href) => {
 		const opened = await openPage(browser, `${url}#exercise`, { offline: url.startsWith("file:"), ...options });
-		contexts.push(opened.wrongs);
+		contexts.push(opened.problems);
 		return opened.page;
 	};
 	const editor = () => page.getByRole("textbox", { name: "respond" });

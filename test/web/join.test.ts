@@ -27,7 +27,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 			const states = await Promise.all(ports.map(stateOf));
 			return states.flatMap(({ links }) => links).find((link) => link.name === name)?.peer;
 		});
-	const open = async (name: string): Promise<{ readonly page: Page; readonly wrongs: string[] }> =>
+	const open = async (name: string): Promise<{ readonly page: Page; readonly problems: string[] }> =>
 		openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`, PHONE);
 
 	beforeAll(async () => {
@@ -51,14 +51,14 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 	});
 
 	test("the page of the cluster invites phones", async () => {
-		const { page, wrongs } = await openPage(browser, `http://127.0.0.1:${http}/`);
+		const { page, problems } = await openPage(browser, `http://127.0.0.1:${http}/`);
 		await page.getByRole("button", { name: "Join from your phone" }).click();
 		const dialog = page.getByRole("dialog");
 		const link = new URL((await dialog.getByRole("link").getAttribute("href"))!);
 		expect(await dialog.getByRole("img", { name: `QR code of ${link.href}` }).isVisible()).toBe(true);
 		expect(await (await fetch(`http://127.0.0.1:${link.port}/`)).text()).toContain("Join the search");
 		expect(await seriousFaults(page)).toEqual([]);
-		expect(wrongs).toEqual([]);
+		expect(problems).toEqual([]);
 		await page.close();
 	});
 
@@ -85,12 +85,12 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await projector.page.getByText("all 3 have tested").first().waitFor();
 		expect(await seriousFaults(projector.page)).toEqual([]);
 		expect(await seriousFaults(anna.page)).toEqual([]);
-		expect([...anna.wrongs, ...ben.wrongs, ...projector.wrongs]).toEqual([]);
+		expect([...anna.problems, ...ben.problems, ...projector.problems]).toEqual([]);
 		await Promise.all([anna, ben, projector].map(({ page }) => page.close()));
 	});
 
 	test("a rumour that one phone starts reaches another, whose user joined by keyboard", async () => {
-		const { page, wrongs } = await openPage(browser, `http://127.0.0.1:${visitors}/`, { ...PHONE, colorScheme: "dark" });
+		const { page, problems } = await openPage(browser, `http://127.0.0.1:${visitors}/`, { ...PHONE, colorScheme: "dark" });
 		expect(await seriousFaults(page)).toEqual([]);
 		const answered = Promise.withResolvers<void>();
 		await page.route("**/network", (route) => answered.promise.then(() => route.continue()));
@@ -111,7 +111,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		});
 		expect(await seriousFaults(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(PHONE.viewport.width);
-		expect(wrongs).toEqual([]);
+		expect(problems).toEqual([]);
 		await Promise.all([page.close(), other.close()]);
 	});
 

@@ -7,8 +7,8 @@ import { readPageFile } from "../../src/http/page-files.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
-import { startTwinNetwork, type TwinNetwork } from "../http/twin-network.ts";
-import { IDLE, linkTo, met, pingEntry, TwinNode } from "../http/twin-node.ts";
+import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
+import { IDLE, linkTo, met, pingEntry, FakeNode } from "../http/fake-node.ts";
 
 const HOSTILE = `<img src=x onerror="globalThis.pwned=1">`;
 
@@ -59,9 +59,9 @@ test("the page has at most 60 KB, compressed", async () => {
 
 describe.skipIf(noBrowser !== null)("the page", () => {
 	let browser: Browser;
-	let network: TwinNetwork;
+	let network: FakeNetwork;
 	let page: Page;
-	let wrongs: string[];
+	let problems: string[];
 	/** The event streams that the page's server has open. */
 	const streams = new Set<ServerResponse>();
 	subscribe("http.server.request.start", (message) => {
@@ -81,8 +81,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
 
 	beforeAll(async () => {
-		[network, browser] = await Promise.all([startTwinNetwork({ nodes: 4, finds: 12 }), launch()]);
-		({ page, wrongs } = await openPage(browser, network.cluster.url));
+		[network, browser] = await Promise.all([startFakeNetwork({ nodes: 4, finds: 12 }), launch()]);
+		({ page, problems } = await openPage(browser, network.cluster.url));
 	});
 	afterAll(async () => {
 		await browser?.close();
@@ -100,7 +100,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			expect(await caption()).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
-			expect(network.twins.map(({ pressed }) => pressed)).toEqual([["rumour null"], [], [], []]);
+			expect(network.fakes.map(({ pressed }) => pressed)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
 			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, sent it: start a rumour here");
 			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe("Robinson, received it: start a rumour here");
@@ -126,13 +126,13 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		test("starts again at the same node after each cut, until a node is cut off, and after each restored link", async () => {
 			network.lab.told.length = 0;
 			await press(5002);
-			await expect.poll(() => network.twins[1]?.pressed).toEqual(["rumour null"]);
+			await expect.poll(() => network.fakes[1]?.pressed).toEqual(["rumour null"]);
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			await cut("5001-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await cut("5002-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
-			await expect.poll(() => network.twins[1]?.pressed.length).toBe(3);
+			await expect.poll(() => network.fakes[1]?.pressed.length).toBe(3);
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
 			expect(await caption()).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
@@ -145,7 +145,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 					.or(page.getByRole("heading", { name: "Can you stop it?" }))
 					.waitFor();
 			}
-			await expect.poll(() => network.twins[1]?.pressed.length).toBe(7);
+			await expect.poll(() => network.fakes[1]?.pressed.length).toBe(7);
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
 			expect(network.lab.told).toEqual([...pairs.map((pair) => `cut ${pair}`), ...pairs.map((pair) => `mend ${pair}`)]);
 		});
@@ -174,18 +174,18 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		});
 
 		test("is not missed by a node that joined later", async () => {
-			const { links } = network.twins[0]!.current;
+			const { links } = network.fakes[0]!.current;
 			const joined = (since: number) =>
-				network.twins[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [met(5999)] });
+				network.fakes[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [met(5999)] });
 			const later = page.locator("[data-node='5999']");
 			joined(Date.now() / 1_000 + 3_600);
 			await later.waitFor();
 			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
-			network.twins[0]?.set({ links, acquaintances: [] });
+			network.fakes[0]?.set({ links, acquaintances: [] });
 			await later.waitFor({ state: "detached" });
 			joined(1);
 			await page.locator("[data-node='5999'][aria-label*='missed it']").waitFor();
-			network.twins[0]?.set({ links, acquaintances: [] });
+			network.fakes[0]?.set({ links, acquaintances: [] });
 		});
 	});
 
@@ -216,40 +216,40 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.getByRole("heading", { name: /power of 521,/ }).waitFor();
 		// A node that was reset has forgotten the prime.
-		const { biggest_prime } = network.twins[3]!.current;
-		network.twins[3]?.set({ biggest_prime: 2 });
+		const { biggest_prime } = network.fakes[3]!.current;
+		network.fakes[3]?.set({ biggest_prime: 2 });
 		await page.locator("[data-node='5004']", { hasText: "reset since" }).waitFor();
 		await page.locator(".caption", { hasText: "3 of 4 have tested it" }).waitFor();
-		network.twins[3]?.set({ biggest_prime });
+		network.fakes[3]?.set({ biggest_prime });
 		await page.getByRole("button", { name: "Back to rumours" }).click();
 		await page.getByRole("button", { name: /^How/ }).waitFor();
 	});
 
 	test("reports a silent peer, and then its eviction", async () => {
 		const now = Date.now() / 1_000;
-		const [twin, ...others] = network.twins;
+		const [fake, ...others] = network.fakes;
 		for (const other of others) other.set({ peers: {} });
-		twin?.set({ peers: { 5002: now, 5003: now - 7 } });
+		fake?.set({ peers: { 5002: now, 5003: now - 7 } });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
 		await show("nodes");
 		await card(0).locator("[data-peer='5003'].stale").waitFor();
-		twin?.set({ peers: { 5002: Date.now() / 1_000 }, acquaintances: [met(5003, { evicted: Date.now() / 1_000 })] });
+		fake?.set({ peers: { 5002: Date.now() / 1_000 }, acquaintances: [met(5003, { evicted: Date.now() / 1_000 })] });
 		await card(0).locator("[data-gone='5003'] s", { hasText: "Riesel" }).waitFor();
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel .* dropped it/ }).waitFor();
 		await show("nodes");
-		twin?.set({ peers: {}, acquaintances: [met(5002), met(5003)] });
+		fake?.set({ peers: {}, acquaintances: [met(5002), met(5003)] });
 		await card(0).getByText("none yet").waitFor();
 		expect(await card(0).locator("[data-gone]").count()).toBe(0);
 	});
 
 	test("reports a false claim", async () => {
 		const faults = [{ error: "false-claim 11", count: 1, last: Date.now() / 1_000 }];
-		for (const twin of network.twins.slice(0, 3)) twin.set({ acquaintances: [met(5999, { faults })] });
+		for (const fake of network.fakes.slice(0, 3)) fake.set({ acquaintances: [met(5999, { faults })] });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /5999 claims .*minus 1 is prime.* 3 nodes tested it/ }).waitFor();
-		for (const twin of network.twins) twin.set({ acquaintances: [] });
+		for (const fake of network.fakes) fake.set({ acquaintances: [] });
 	});
 
 	test("shows a foreign node as the others report it, with its protocol violations", async () => {
@@ -257,7 +257,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			{ error: "bad-field ttl", count: 3, last: 1 },
 			{ error: "not-json", count: 1, last: 2 },
 		];
-		for (const twin of network.twins.slice(0, 2)) twin.set({ links: [linkTo(5999)], acquaintances: [met(5999, { faults })] });
+		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [linkTo(5999)], acquaintances: [met(5999, { faults })] });
 		await show("nodes");
 		await open(5999);
 		const foreign = page.locator("#foreign-5999");
@@ -268,17 +268,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			expect.stringMatching(/^a line that is not JSON 2 times, last at/),
 			expect.stringMatching(/^a field is missing or has the wrong type: ttl 6 times, last at/),
 		]);
-		network.twins[0]?.log(pingEntry(2, 5999, 5001));
+		network.fakes[0]?.log(pingEntry(2, 5999, 5001));
 		await foreign.locator(".row", { hasText: "\u2192 Cole" }).first().waitFor();
 		await show("gossip");
 		await page.locator("[data-node='5999'] .body").click();
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
-		for (const twin of network.twins.slice(0, 2)) twin.set({ links: [], acquaintances: [met(5999, { evicted: 1 })] });
+		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [], acquaintances: [met(5999, { evicted: 1 })] });
 		await foreign.getByText("gone", { exact: true }).waitFor();
 		await foreign.getByText("nobody; evicted by Cole and Robinson").waitFor();
-		for (const twin of network.twins) twin.set({ acquaintances: [] });
+		for (const fake of network.fakes) fake.set({ acquaintances: [] });
 	});
 
 	test("pauses the network, and lets messages arrive step by step", async () => {
@@ -295,10 +295,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 
 	describe("a log", () => {
 		test("summarises routine messages, and a click on a PRIME shows how it spread", async () => {
-			const twin = network.twins[3];
+			const fake = network.fakes[3];
 			network.find(1_279, 5004, Date.now() / 1_000 - 10);
-			for (let id = 2; id <= 150; id++) twin?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
-			twin?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
+			for (let id = 2; id <= 150; id++) fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
+			fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
 			await show("nodes");
 			await open(5004);
 			const rows = card(3).locator(".row");
@@ -317,7 +317,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await card(3).getByText("how much the sender has").waitFor();
 			await log.focus();
 			await expect.poll(() => log.getByRole("option").count()).toBeGreaterThanOrEqual(149);
-			network.twins[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
+			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
 			for (let press = 0; press < 20; press++) await page.keyboard.press("ArrowDown");
 			const active = await log.getAttribute("aria-activedescendant");
 			await expect.poll(() => page.locator(`#${active}`).innerText()).toContain("130 journals");
@@ -331,10 +331,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("shows the progress of a search: next result, latest prime, and what is open, idle and disputed", async () => {
-		const [one, two] = network.twins;
+		const [one, two] = network.fakes;
 		const running = { exponent: 77_232_917, iteration: 4_000, iterations: 8_000, ms_per_iteration: 1, eta: 4, purpose: "search" as const };
 		one?.set({ search: { ...IDLE, ...SHARED, to: 99_999_999, testing: [{ ...running, stage: "P-1", done: 0.0625, to_go: 345_600 }] } });
-		for (const other of network.twins.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
+		for (const other of network.fakes.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
 		two?.sleep();
 		await show("search");
 		await page.getByRole("heading", { name: /^5,000,012 exponents left/ }).waitFor();
@@ -352,7 +352,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("shows unverified claims, trusted keys and unknown fields", async () => {
-		network.twins[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
+		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
 		await card(0).getByText("86,243 (by Riesel)").waitFor();
 		await card(0).getByText("More fields").click();
@@ -362,7 +362,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("has no serious accessibility fault, and fits every screen, in light and dark mode", async () => {
-		network.twins[1]?.set({ name: "a-name-without-any-end-".repeat(10), awake: false });
+		network.fakes[1]?.set({ name: "a-name-without-any-end-".repeat(10), awake: false });
 		await show("gossip");
 		await page.locator("[data-node='5002']", { hasText: "asleep" }).waitFor();
 		for (const colorScheme of ["light", "dark"] as const) {
@@ -382,11 +382,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 				}
 			}
 		}
-		network.twins[1]?.set({ awake: true });
+		network.fakes[1]?.set({ awake: true });
 	});
 
 	test("treats everything that a peer sends as text, and survives invalid data", async () => {
-		const [one, two] = network.twins;
+		const [one, two] = network.fakes;
 		one?.set({ name: HOSTILE, [HOSTILE]: HOSTILE, links: [{ ...linkTo(5002), address: HOSTILE }] });
 		one?.log({ ...pingEntry(1, 5002, 5001), msg_type: HOSTILE });
 		one?.log({ error: HOSTILE, timestamp: 1, received: true, peer: 5002 });
@@ -404,18 +404,18 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const view of ["gossip", "search"]) await show(view);
 		expect(await page.locator("img").count()).toBe(0);
 		expect(await page.evaluate("globalThis.pwned")).toBeUndefined();
-		expect(wrongs).toEqual([]);
+		expect(problems).toEqual([]);
 	});
 
 	test("shows all nodes that received a prime, also those that have left since", async () => {
-		const small = await startTwinNetwork({ nodes: 4, finds: 1 });
+		const small = await startFakeNetwork({ nodes: 4, finds: 1 });
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5002, data: 3, ttl: 2 };
-		for (const peer of [5_998, 5_999]) small.twins[1]?.log({ ...pingEntry(0, 5002, peer, false), ...copy });
-		const found = small.twins[1]?.current.discoveries[0]?.timestamp ?? 0;
+		for (const peer of [5_998, 5_999]) small.fakes[1]?.log({ ...pingEntry(0, 5002, peer, false), ...copy });
+		const found = small.fakes[1]?.current.discoveries[0]?.timestamp ?? 0;
 		// A new link starts with the same prime. That does not count as another copy.
 		const greeting = { ...copy, ttl: 0, timestamp: found + 1 };
-		small.twins[1]?.log({ ...pingEntry(0, 5002, 5001, false), ...greeting });
-		small.twins[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
+		small.fakes[1]?.log({ ...pingEntry(0, 5002, 5001, false), ...greeting });
+		small.fakes[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
 		await page.goto(small.cluster.url);
 		await show("gossip");
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
@@ -426,14 +426,14 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("expects no test of a prime that was found after a larger one, and adds up the speed of all nodes", async () => {
-		const small = await startTwinNetwork({ nodes: 4, finds: 0 });
+		const small = await startFakeNetwork({ nodes: 4, finds: 0 });
 		const now = Date.now() / 1_000;
 		small.find(5, 5001, now - 60);
-		const [finder, ...others] = small.twins.toReversed();
+		const [finder, ...others] = small.fakes.toReversed();
 		finder?.set({ discoveries: [...finder.current.discoveries, { exponent: 3, finder: 5004, timestamp: now - 20 }] });
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5004, data: 3, ttl: 0, timestamp: now - 19.9 };
 		for (const other of others) other.log({ ...pingEntry(0, 5004, 5004, true), ...copy });
-		for (const twin of small.twins) twin.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
+		for (const fake of small.fakes) fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		await page.goto(small.cluster.url);
 		await show("gossip");
 		await page.getByRole("button", { name: /^How .*power of 5.* spread/ }).click();
@@ -443,17 +443,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
 		await show("search");
 		await page.getByRole("heading", { name: "12 results per second" }).waitFor();
-		small.twins[0]?.set({ acquaintances: [met(77)], links: [linkTo(77)] });
+		small.fakes[0]?.set({ acquaintances: [met(77)], links: [linkTo(77)] });
 		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
-		small.twins[1]?.set({ search: { ...IDLE, workers: 0 } });
+		small.fakes[1]?.set({ search: { ...IDLE, workers: 0 } });
 		await page.getByText("Robinson does not search").waitFor();
 		await small.close();
 	});
 
 	test("recovers when a node or the server was away, and shows no line twice", async () => {
 		const [port, nodePort] = [await freePorts(), await freePorts()];
-		const twin = new TwinNode(5001, { name: "Cole" });
-		const serveNode = () => startNodeHttp({ host: "127.0.0.1", port: nodePort, view: twin, control: twin });
+		const fake = new FakeNode(5001, { name: "Cole" });
+		const serveNode = () => startNodeHttp({ host: "127.0.0.1", port: nodePort, view: fake, control: fake });
 		const serve = () => startClusterHttp({ host: "127.0.0.1", port, nodes: [{ url: `http://127.0.0.1:${nodePort}`, port: 5001 }] });
 		let [node, server] = [await serveNode(), await serve()];
 		await page.goto(`${server.url}/#nodes`);
@@ -469,11 +469,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await show("nodes");
 		node = await serveNode();
 		await card(0).getByText("awake", { exact: true }).waitFor();
-		twin.log(pingEntry(1, 5002, 5001));
+		fake.log(pingEntry(1, 5002, 5001));
 		await card(0).locator(".row", { hasText: "PING" }).waitFor();
 		await server.close();
 		await page.getByText("the page's server does not answer").waitFor();
-		twin.log(pingEntry(2, 5002, 5001));
+		fake.log(pingEntry(2, 5002, 5001));
 		server = await serve();
 		await page.getByText("1 node, all well").waitFor();
 		await expect.poll(() => card(0).locator(".row").count()).toBe(2);

@@ -30,7 +30,7 @@ test("the command overwrites an earlier page, and no other file", async () => {
 describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 	let browser: Browser;
 	let page: Page;
-	let wrongs: string[];
+	let problems: string[];
 	const caption = () => page.locator(".caption").innerText();
 	const heading = (name: string) => page.getByRole("heading", { name }).waitFor();
 	const openAt = async (address: string) => {
@@ -40,7 +40,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 
 	beforeAll(async () => {
 		browser = await launch();
-		({ page, wrongs } = await openPage(browser, pathToFileURL(file).href, { offline: true }));
+		({ page, problems } = await openPage(browser, pathToFileURL(file).href, { offline: true }));
 	});
 	afterAll(() => browser?.close());
 
@@ -89,7 +89,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 			await heading("Can you stop it?");
 			const nodes = /nodes=(\d+)/.exec(address)?.[1] ?? "12";
 			expect(await caption()).toContain(`all ${nodes} nodes`);
-			expect(wrongs).toEqual([]);
+			expect(problems).toEqual([]);
 		},
 	);
 
@@ -117,6 +117,6 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		await page.getByRole("alert").filter({ hasText: "nobody is not defined (on a PRIME" }).waitFor();
 		await tryFunction((solved) => solved.replace("const actions", "while (true);\n\tconst actions"));
 		await page.getByRole("alert").filter({ hasText: "it does not return" }).waitFor();
-		expect(wrongs).toEqual([]);
+		expect(problems).toEqual([]);
 	});
 });

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { until } from "../../end-to-end/until.ts";
 import { littleEndian } from "../../engine/proof/plain-proof.ts";
-import { type PlayedServer, type PlayedServerOptions, playServer } from "../../gimps/primenet-server.ts";
+import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
 
 const REAL = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
@@ -59,7 +59,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	let words = "";
 	let environment: NodeJS.ProcessEnv = {};
 	let child: ChildProcess | undefined;
-	let server: PlayedServer | undefined;
+	let server: FakeServer | undefined;
 
 	beforeEach(() => {
 		[folder, words, environment] = [mkdtempSync(join(tmpdir(), "primenet-")), "", {}];
@@ -134,8 +134,8 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
-	async function play(options: PlayedServerOptions, real: string): Promise<PlayedServer> {
-		server = await playServer(options);
+	async function play(options: FakeServerOptions, real: string): Promise<FakeServer> {
+		server = await startFakeServer(options);
 		writeFileSync(join(folder, "autoprimenet.py"), wrapped(real, server.url));
 		return server;
 	}

@@ -1,7 +1,7 @@
 // Tests a man-in-the-middle attack: an attacker dials two connected nodes, pretends to each of them to be the other, and lets each sign the other's
 // challenge. The nodes must keep their own link.
 import { expect, it } from "vitest";
-import { keyOf, signature } from "../../simulation/crypto-twin.ts";
+import { keyOf, signature } from "../../simulation/simulated-crypto.ts";
 import type { NodeInput } from "../../../src/protocol/events.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";

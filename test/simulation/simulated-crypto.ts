@@ -12,7 +12,7 @@ export class Signed {
 	readonly leases = new WeakMap<SignedLease, boolean>();
 }
 
-export interface CryptoTwinDependencies {
+export interface SimulatedCryptoDependencies {
 	readonly signed: Signed;
 	readonly clock: Clock;
 	readonly answer: (input: Input) => void;
@@ -21,11 +21,11 @@ export interface CryptoTwinDependencies {
 /** The time of a check in a busy process. */
 const CHECK_MS = 1;
 
-export class CryptoTwin {
-	readonly #dependencies: CryptoTwinDependencies;
+export class SimulatedCrypto {
+	readonly #dependencies: SimulatedCryptoDependencies;
 	readonly #signed: Signed;
 
-	constructor(dependencies: CryptoTwinDependencies) {
+	constructor(dependencies: SimulatedCryptoDependencies) {
 		this.#dependencies = dependencies;
 		this.#signed = dependencies.signed;
 	}

@@ -24,7 +24,7 @@ interface Stored {
 	standing: { readonly known: readonly string[]; readonly wrong: readonly string[] };
 }
 
-export class LedgerTwin {
+export class SimulatedDatabase {
 	readonly #clock: Clock;
 	readonly #archive: Archive;
 	readonly #stored: Stored = { chains: new Map(), primes: new Map(), forks: [], lease: null, standing: { known: [], wrong: [] } };

@@ -1,6 +1,6 @@
 // Simulated proof files. Each begins with the residue that it proves, and only one with the correct residue is valid.
 import type { Clock } from "../../src/simulation/clock.ts";
-import { hashOf } from "./crypto-twin.ts";
+import { hashOf } from "./simulated-crypto.ts";
 import { prpResidueOf } from "./residues.ts";
 import type { Input } from "../../src/node/events.ts";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
@@ -12,19 +12,19 @@ const HEADER_BYTES = 60;
 const READ_MS = 1;
 const CHECK_MS = 500;
 
-export interface ProofTwinDependencies {
+export interface SimulatedProofsDependencies {
 	readonly clock: Clock;
 	readonly answer: (input: Input) => void;
 }
 
-export class ProofTwin {
-	readonly #dependencies: ProofTwinDependencies;
+export class SimulatedProofs {
+	readonly #dependencies: SimulatedProofsDependencies;
 	/** The complete files by their hashes, in base64url. */
 	readonly files = new Map<string, string>();
 	/** Files that are being downloaded. */
 	readonly #coming = new Map<string, string>();
 
-	constructor(dependencies: ProofTwinDependencies) {
+	constructor(dependencies: SimulatedProofsDependencies) {
 		this.#dependencies = dependencies;
 	}
 

@@ -1,7 +1,7 @@
 // A fake cluster for tests of the dashboard. Commands change only its state, and are recorded.
 import type { ClusterControl, ClusterState } from "../../src/http/contract.ts";
 
-export class TwinCluster implements ClusterControl {
+export class FakeCluster implements ClusterControl {
 	readonly told: string[] = [];
 	#state: ClusterState;
 	readonly #listeners = new Set<() => void>();

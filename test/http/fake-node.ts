@@ -20,7 +20,7 @@ export const LOG_ENTRIES_MAX = 200;
 /** A search that has not begun. */
 export const IDLE: SearchState = { ...NO_SEARCH, workers: 1, above: 2, mode: "shared", frontier: 3 };
 
-export class TwinNode implements NodeView, NodeControl {
+export class FakeNode implements NodeView, NodeControl {
 	current: NodeState;
 	readonly pressed: string[] = [];
 	counts: NodeCounters = {

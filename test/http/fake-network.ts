@@ -1,8 +1,8 @@
 // A network of fake nodes for tests of the page. Primes spread in it as in the protocol, but all times are calculated, so that no test has to wait.
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { initialPeers } from "../../src/lab/programs/topology.ts";
-import { TwinCluster } from "./twin-cluster.ts";
-import { IDLE, linkTo, pingEntry, TwinNode } from "./twin-node.ts";
+import { FakeCluster } from "./fake-cluster.ts";
+import { IDLE, linkTo, pingEntry, FakeNode } from "./fake-node.ts";
 
 export const NAMES = [
 	"Cole",
@@ -26,10 +26,10 @@ const EXPONENTS = [
 	3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937, 21701, 23209,
 ];
 
-export interface TwinNetwork {
-	readonly twins: readonly TwinNode[];
+export interface FakeNetwork {
+	readonly fakes: readonly FakeNode[];
 	readonly https: readonly Dashboard[];
-	readonly lab: TwinCluster;
+	readonly lab: FakeCluster;
 	readonly cluster: Dashboard;
 	/** Adds a prime that all nodes receive within milliseconds and confirm within seconds. at: Unix seconds, also in the past. */
 	find(exponent: number, finder: number, at?: number): void;
@@ -37,33 +37,33 @@ export interface TwinNetwork {
 }
 
 /** Creates a network that has found this many primes, the last one some seconds ago. links: the approximate number for each node; default: a full mesh. */
-export async function startTwinNetwork(options: {
+export async function startFakeNetwork(options: {
 	readonly nodes: number;
 	readonly finds?: number;
 	readonly links?: number;
 	readonly port?: number;
-}): Promise<TwinNetwork> {
+}): Promise<FakeNetwork> {
 	const ids = Array.from({ length: options.nodes }, (_, index) => 5001 + index);
 	const now = Date.now() / 1_000;
-	const twins = ids.map((id, index) => new TwinNode(id, { name: NAMES[index] ?? `node ${id}`, started: now - 900 }));
-	const https = await Promise.all(twins.map((twin) => startNodeHttp({ host: "127.0.0.1", port: 0, view: twin, control: twin })));
-	const lab = new TwinCluster(ids);
+	const fakes = ids.map((id, index) => new FakeNode(id, { name: NAMES[index] ?? `node ${id}`, started: now - 900 }));
+	const https = await Promise.all(fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })));
+	const lab = new FakeCluster(ids);
 	const peers = linked(ids, options.links ?? null);
 	const network = {
-		twins,
+		fakes,
 		peers,
 		isCut: (one: number, other: number) => lab.state().cut.some((pair) => pair.includes(one) && pair.includes(other)),
 	};
 	const find = (exponent: number, finder: number, at = Date.now() / 1_000) =>
 		spread(network, { exponent, finder, at, msg_id: exponent, ttl: 2 });
-	for (const twin of twins)
-		twin.onRumour = (msg_id, hops) =>
-			spread(network, { exponent: 2, finder: twin.current.id, at: Date.now() / 1_000, msg_id, ttl: hops - 1 });
+	for (const fake of fakes)
+		fake.onRumour = (msg_id, hops) =>
+			spread(network, { exponent: 2, finder: fake.current.id, at: Date.now() / 1_000, msg_id, ttl: hops - 1 });
 	const count = options.finds ?? EXPONENTS.length;
 	for (const [index, exponent] of EXPONENTS.slice(0, count).entries()) {
 		find(exponent, ids[(index * 7 + 1) % ids.length]!, now - 20 - (count - 1 - index) ** 2);
 	}
-	for (const [index, twin] of twins.entries()) twin.set(stateOf(index, peers.get(ids[index]!)!, now));
+	for (const [index, fake] of fakes.entries()) fake.set(stateOf(index, peers.get(ids[index]!)!, now));
 	const cluster = await startClusterHttp({
 		host: "127.0.0.1",
 		port: options.port ?? 0,
@@ -71,7 +71,7 @@ export async function startTwinNetwork(options: {
 		cluster: lab,
 	});
 	return {
-		twins,
+		fakes,
 		https,
 		lab,
 		cluster,
@@ -94,8 +94,8 @@ function linked(ids: readonly number[], links: number | null): ReadonlyMap<numbe
 	return peers;
 }
 
-interface FakeNetwork {
-	readonly twins: readonly TwinNode[];
+interface Topology {
+	readonly fakes: readonly FakeNode[];
 	readonly peers: ReadonlyMap<number, readonly number[]>;
 	readonly isCut: (one: number, other: number) => boolean;
 }
@@ -109,15 +109,15 @@ interface Announcement {
 }
 
 /** Each node forwards the first copy to all its peers except the sender and the originator, until the ttl is 0. */
-function spread({ twins, peers, isCut }: FakeNetwork, { exponent, finder, at, msg_id, ttl: first }: Announcement): void {
+function spread({ fakes, peers, isCut }: Topology, { exponent, finder, at, msg_id, ttl: first }: Announcement): void {
 	const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent };
-	const byId = new Map(twins.map((twin) => [twin.current.id, twin]));
+	const byId = new Map(fakes.map((fake) => [fake.current.id, fake]));
 	const heard = new Set([finder]);
 	const agree = (node: number, timestamp: number) => {
 		if (exponent === 2) return;
-		const twin = byId.get(node)!;
-		const { discoveries, confirmations } = twin.current;
-		twin.set({
+		const fake = byId.get(node)!;
+		const { discoveries, confirmations } = fake.current;
+		fake.set({
 			discoveries: [...discoveries, { exponent, finder, timestamp }],
 			confirmations: node === finder ? confirmations : [...confirmations, { exponent, finder, timestamp }],
 			biggest_prime: exponent,
@@ -193,18 +193,18 @@ function stateOf(index: number, others: readonly number[], now: number) {
 }
 
 /** Adds this number of log entries per second to each node, until the returned function is called. */
-export function chatter({ twins }: TwinNetwork, entriesPerSecond: number): () => void {
+export function chatter({ fakes }: FakeNetwork, entriesPerSecond: number): () => void {
 	let count = 0;
 	let saidAt = 0;
 	const timer = setInterval(() => {
 		const now = Date.now() / 1_000;
-		for (const twin of twins) {
-			const peers = Object.keys(twin.current.peers).map(Number);
+		for (const fake of fakes) {
+			const peers = Object.keys(fake.current.peers).map(Number);
 			for (let entry = 0; entry < entriesPerSecond / 20; entry++) {
 				count += 1;
-				twin.log(pingEntry(count, peers[count % peers.length]!, twin.current.id, count % 2 === 0));
+				fake.log(pingEntry(count, peers[count % peers.length]!, fake.current.id, count % 2 === 0));
 			}
-			if (now - saidAt > 1) twin.set({ peers: Object.fromEntries(peers.map((peer) => [peer, now])) });
+			if (now - saidAt > 1) fake.set({ peers: Object.fromEntries(peers.map((peer) => [peer, now])) });
 		}
 		if (now - saidAt > 1) saidAt = now;
 	}, 50);

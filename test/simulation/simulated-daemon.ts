@@ -2,11 +2,11 @@
 // true (invariants.ts).
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import { type Clock, Timer } from "../../src/simulation/clock.ts";
-import { CryptoTwin, hashOf, keyOf, signature } from "./crypto-twin.ts";
-import { EngineWorkTwin, type Lie, SECONDS_PER_CHECK } from "./engine-work-twin.ts";
+import { SimulatedCrypto, hashOf, keyOf, signature } from "./simulated-crypto.ts";
+import { SimulatedEngine, type Lie, SECONDS_PER_CHECK } from "./simulated-engine.ts";
 import { Invariants } from "./invariants.ts";
-import { LedgerTwin } from "./ledger-twin.ts";
-import { ProofTwin } from "./proof-twin.ts";
+import { SimulatedDatabase } from "./simulated-database.ts";
+import { SimulatedProofs } from "./simulated-proofs.ts";
 import { isFactor, refutes } from "./nature.ts";
 import type { Connections, Host } from "./connections.ts";
 import type { Core } from "../../src/node/core.ts";
@@ -21,7 +21,7 @@ import type { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { DOUBLE_CHECK_SHARE } from "../../src/search/limits.ts";
 
-export interface DaemonTwinOptions {
+export interface SimulatedDaemonOptions {
 	readonly id: number;
 	readonly peers: readonly string[];
 	readonly advertise: string | null;
@@ -63,9 +63,9 @@ const STOPPED_AFTER_MS = 10;
 /** The default time of a test, as for small exponents on a real engine. With it, nodes that search at different times rarely find the same prime. */
 const QUICK_SECONDS = 0.02;
 
-export class DaemonTwin implements Host {
+export class SimulatedDaemon implements Host {
 	readonly port: number;
-	readonly #options: DaemonTwinOptions;
+	readonly #options: SimulatedDaemonOptions;
 	readonly #simulation: SimulationDependencies;
 	/** Counts the starts of the process. */
 	incarnation = 0;
@@ -78,11 +78,11 @@ export class DaemonTwin implements Host {
 	#stalledUntil = 0;
 	/** How many messages wait to be read, by link. */
 	readonly #unread = new Map<number, number>();
-	#engine!: EngineWorkTwin;
-	#crypto!: CryptoTwin;
-	#proofs!: ProofTwin;
+	#engine!: SimulatedEngine;
+	#crypto!: SimulatedCrypto;
+	#proofs!: SimulatedProofs;
 	key: string;
-	readonly ledger: LedgerTwin;
+	readonly ledger: SimulatedDatabase;
 	/** How many milliseconds of each unfinished test are done. */
 	readonly #saves = new Map<number, number>();
 	/** Makes it return false results, like a faulty machine or a liar. */
@@ -109,14 +109,14 @@ export class DaemonTwin implements Host {
 	#findsMore = true;
 	#messageIds = 0;
 
-	constructor(options: DaemonTwinOptions, simulation: SimulationDependencies) {
+	constructor(options: SimulatedDaemonOptions, simulation: SimulationDependencies) {
 		this.port = options.id;
 		this.#options = options;
 		this.isWatched = options.isWatched ?? true;
 		this.#simulation = simulation;
 		this.#timer = new Timer(simulation.clock);
 		this.key = keyOf(`node ${options.id}`);
-		this.ledger = new LedgerTwin(simulation.clock, simulation.connections.archive);
+		this.ledger = new SimulatedDatabase(simulation.clock, simulation.connections.archive);
 		simulation.connections.attach(this);
 	}
 
@@ -183,13 +183,13 @@ export class DaemonTwin implements Host {
 			this.feed(input);
 		};
 		const hasty = (exponent: number): number => secondsPerTest(exponent) / this.haste;
-		this.#proofs = new ProofTwin({ clock, answer });
-		this.#engine = new EngineWorkTwin(
+		this.#proofs = new SimulatedProofs({ clock, answer });
+		this.#engine = new SimulatedEngine(
 			{ largestTestable: this.isIdle ? 0 : largestTestable, workers, secondsPerTest: hasty, isProving: this.#options.isProving ?? false },
 			{ clock, chance, answer, proofs: this.#proofs, saves: this.#saves },
 		);
 		this.#engine.lie = this.lie;
-		this.#crypto = new CryptoTwin({ clock, answer, signed: this.#simulation.connections.signed });
+		this.#crypto = new SimulatedCrypto({ clock, answer, signed: this.#simulation.connections.signed });
 		if (!this.#findsMore) this.#engine.findNoMore();
 		const invariants = new Invariants(id, core, {
 			unread: this.#unread,

@@ -3,7 +3,7 @@
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import { FACTORS_TO, factorOf } from "./nature.ts";
-import type { ProofTwin } from "./proof-twin.ts";
+import type { SimulatedProofs } from "./simulated-proofs.ts";
 import { falseResidue, prpResidueOf, residueOf } from "./residues.ts";
 import type { Input } from "../../src/node/events.ts";
 import type { Verdict } from "../../src/protocol/base/events.ts";
@@ -15,7 +15,7 @@ const SAVE_EVERY_MS = 25_000;
 /** The average time to check a claim. */
 export const SECONDS_PER_CHECK = 0.15;
 
-export interface EngineWorkTwinOptions {
+export interface SimulatedEngineOptions {
 	/** Tests of higher exponents never end. */
 	readonly largestTestable: number;
 	readonly workers: number;
@@ -25,10 +25,10 @@ export interface EngineWorkTwinOptions {
 	readonly isProving: boolean;
 }
 
-export interface EngineWorkTwinDependencies {
+export interface SimulatedEngineDependencies {
 	readonly clock: Clock;
 	readonly chance: SeededRandom;
-	readonly proofs: ProofTwin;
+	readonly proofs: SimulatedProofs;
 	/** How long each unfinished test has run. This survives the end of the process. */
 	readonly saves: Map<number, number>;
 	readonly answer: (input: Input) => void;
@@ -40,9 +40,9 @@ interface Running {
 	readonly savedMs: number;
 }
 
-export class EngineWorkTwin {
-	readonly #options: EngineWorkTwinOptions;
-	readonly #dependencies: EngineWorkTwinDependencies;
+export class SimulatedEngine {
+	readonly #options: SimulatedEngineOptions;
+	readonly #dependencies: SimulatedEngineDependencies;
 	/** The waiting tests, each with the requested kind. */
 	readonly #waiting = new Map<number, TestKind | undefined>();
 	readonly #running = new Map<number, Running>();
@@ -52,7 +52,7 @@ export class EngineWorkTwin {
 	/** The number of completed tests. */
 	done = 0;
 
-	constructor(options: EngineWorkTwinOptions, dependencies: EngineWorkTwinDependencies) {
+	constructor(options: SimulatedEngineOptions, dependencies: SimulatedEngineDependencies) {
 		this.#options = options;
 		this.#dependencies = dependencies;
 	}

@@ -21,7 +21,7 @@ import { powerResidue } from "./reference.ts";
 
 type Result = TestResult | FactorResult | Certificate;
 
-export interface EngineTwinOptions {
+export interface FakeEngineOptions {
 	/** Default 2. */
 	readonly parallel?: number;
 	/** Default false: each test waits for finish() or fail(). True: it ends by itself, a turn after it started. */
@@ -38,15 +38,15 @@ interface Job {
 	readonly onAbort: () => void;
 }
 
-export class EngineTwin implements Engine {
+export class FakeEngine implements Engine {
 	readonly parallel: number;
-	readonly #options: EngineTwinOptions;
+	readonly #options: FakeEngineOptions;
 	readonly #waiting: Job[] = [];
 	readonly #running = new Map<number, Job>();
 	#squarings = 0;
 	#closed = false;
 
-	constructor(options: EngineTwinOptions = {}) {
+	constructor(options: FakeEngineOptions = {}) {
 		this.#options = options;
 		this.parallel = options.parallel ?? 2;
 	}
