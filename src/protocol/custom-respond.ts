@@ -28,7 +28,8 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 		else if (action.do === "hear") markSeen(action.peer, message, dependencies);
 		else if (action.do === "send") {
 			// A message that the function created gets the next msg_id. One of this node's own PRIMEs that came back and is forwarded keeps its msg_id.
-			const isNew = action.message.msg_originator === id && message.msg_originator !== id;
+			const isCopy = action.message.msg_originator === message.msg_originator && action.message.msg_id === message.msg_id;
+			const isNew = action.message.msg_originator === id && !isCopy;
 			perform({ type: "send", to: action.to, message: isNew ? { ...action.message, msg_id: base.messageId++ } : action.message });
 		} else toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
 	}

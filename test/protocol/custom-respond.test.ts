@@ -38,3 +38,14 @@ it("a function that ignores duplicates may forward the node's own PRIME, but the
 	expect(result).not.toContain("peer=5001");
 	expect(result.match(/peer \d+ heard/g)).toEqual(["peer 5002 heard", "peer 5003 heard"]);
 });
+
+it("each message that a function creates gets a new msg_id, also in answer to the node's own PRIME", () => {
+	const answering: Respond = ({ id, msg_id }, { msg_forwarder }) => [
+		{ do: "hear", peer: msg_forwarder },
+		{ do: "send", to: [msg_forwarder], message: { msg_type: "PONG", msg_id, msg_forwarder: id, msg_originator: id, ttl: 0, data: null } },
+	];
+	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
+	const back = ["3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null"];
+	const ids = converse([...text, ...back].join("\n"), answering).match(/PONG #\d+ by 5001/g);
+	expect(new Set(ids).size).toBe(3);
+});
