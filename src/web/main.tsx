@@ -43,7 +43,7 @@ function App() {
 					<a href="gossip.html#exercise">Exercise</a>
 				</nav>
 			</header>
-			{/* "room-last" moves the Room, the panel with the QR code for phones, behind the gossip view. */}
+			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
 			<main class={isClass ? undefined : "room-last"}>
 				{view === "gossip" && typeof visitorsUrl === "string" && <Room url={visitorsUrl} isClass={isClass} />}
 				{view === "gossip" && isClass && <ClassTable {...network.cluster!.lesson} />}
@@ -66,7 +66,7 @@ function currentView(): string {
 	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? defaultView ?? "gossip";
 }
 
-/** The condition of the network in one line. An alarm also appears in the tab's title, and links to the node concerned. */
+/** The condition of the network in one line. An alarm also appears in the tab's title, and links to the node concerned, if there is one. */
 function Health() {
 	const { alarm, nodeId, summary } = checkHealth();
 	const alarmText = `\u25cf ${alarm}`;

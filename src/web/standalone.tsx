@@ -1,6 +1,6 @@
 // The entry point of the page that works without a server (gossip.html). It shows either the gossip view, for a network that is simulated in this browser,
 // or the exercise. The URL's fragment holds the settings of the network, its cut links and the node that starts the rumour (a test broadcast), so everybody
-// who opens the same URL sees the same. Only a function that the visitor wrote in the exercise is not in the URL.
+// who opens the same URL starts with the same network. A function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { formatInt, plural } from "./common/format.ts";
@@ -18,13 +18,13 @@ import "./gossip/gossip.css";
 /** The drop-down menus, by the name of their setting. `format` gives the text of an option. */
 const MENUS = {
 	nodes: { label: "Play with", values: [3, 5, 8, 12, 20, 30, 50, 100, 200, 500, 1_000], format: (count: number) => plural(count, "node") },
-	links: { label: "", values: [2, 3, 4, 5, 6, 8], format: (count: number) => `${count} links each` },
+	links: { label: "", values: [2, 3, 4, 5, 6, 8], format: (count: number) => `about ${count} links each` },
 	hops: {
 		label: "A message may travel",
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
 		format: (count: number) => plural(count, "hop"),
 	},
-	delay: { label: "A message takes", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${formatInt(ms)} ms` },
+	delay: { label: "A message takes", values: [10, 40, 200, 1_000], format: (ms: number) => `up to about ${formatInt(ms)} ms` },
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];

@@ -10,7 +10,7 @@ function compress(content: string | Buffer): string {
 	return gzipSync(content, { level: 9 }).toString("base64");
 }
 
-/** Inlines the styles and the script. The script is compressed, which more than halves the file. */
+/** Inlines the styles and the script. The script is compressed, which about halves the file. */
 const singleFile: Plugin = {
 	name: "one file",
 	enforce: "post",
@@ -92,7 +92,7 @@ export default defineConfig(({ mode }) => {
 			outDir: `../../dist/${isStandalone ? "standalone" : "page"}`,
 			emptyOutDir: true,
 			target: "es2023",
-			// An older target makes Vite replace light-dark(), which not every browser understands on a canvas.
+			// This target predates light-dark(), so Vite replaces that function, which not every browser understands on a canvas.
 			cssTarget: "chrome119",
 			assetsInlineLimit: 0,
 			modulePreload: { polyfill: false },

@@ -266,7 +266,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await foreign.getByText("14 from it, 18 to it").waitFor();
 		expect(await foreign.locator(".violations li").allInnerTexts()).toEqual([
 			expect.stringMatching(/^a line that is not JSON 2 times, last at/),
-			expect.stringMatching(/^a field is missing or has the wrong type: ttl 6 times, last at/),
+			expect.stringMatching(/^a field is missing or invalid: ttl 6 times, last at/),
 		]);
 		network.fakes[0]?.log(pingEntry(2, 5999, 5001));
 		await foreign.locator(".row", { hasText: "\u2192 Cole" }).first().waitFor();

@@ -141,7 +141,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 		const { state, name, index } = node;
 		// A node that has not reported its id yet gets a negative one.
 		const id = node.id ?? -1 - index;
-		// A node that confirmed this prime, but has a smaller one now, must have been reset.
+		// A node that confirmed this prime, but has a smaller one now, is assumed to have been reset.
 		const wasReset = id in confirmedBy && state !== null && state.biggest_prime < exponent;
 		let absence: string = network.conditionOf(node);
 		if (absence === "unknown") absence = "starting";

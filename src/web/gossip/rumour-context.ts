@@ -6,7 +6,7 @@ import { network, type ShownLink } from "../model/network.ts";
 import { type Broadcast, broadcastOf, type Transmission } from "./broadcast.ts";
 import { reachableNodes } from "./reachability.ts";
 
-/** Why a rumour was started: the user clicked a node, cut a link or restored one, or the nodes opened a new link. */
+/** Why a rumour was started: the user clicked a node, cut or restored a link, or the nodes opened a new one. The automatic first rumour counts as a click. */
 export type Cause =
 	| { readonly kind: "click"; readonly link: null }
 	| { readonly kind: "cut" | "restored link" | "new link"; readonly link: ShownLink };

@@ -49,7 +49,7 @@ export interface NodeStatus extends TestStatus {
 	readonly broadcast: PassingBroadcast | null;
 }
 
-/** Claims for smaller exponents are tested in this thread: that takes a few milliseconds, less than a round trip to the other worker. */
+/** Claims for smaller exponents are tested in this thread: that takes only a few milliseconds, and the other worker may be busy with a long test. */
 const MIN_ENGINE_EXPONENT = 1_300;
 /** A claim whose test would take longer is only looked up in the list of known primes. */
 const MAX_CHECK_SECONDS = 20;

@@ -1,8 +1,8 @@
 // Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts calls the tracker for each message.
 // A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent TEST_BROADCAST_EXPONENT (2).
 //
-// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but so does the last hop of a real
-// broadcast, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
+// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but so does a real broadcast whose
+// ttl has run out, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
@@ -41,9 +41,9 @@ export class BroadcastTracker {
 		if (message.msg_type !== "PRIME") return;
 		// 1. A new neighbour sends the largest prime that it knows.
 		const isFromNewNeighbour = nowMs - this.#connectedAt.get(peer)! < NEW_NEIGHBOUR_MS;
-		// 2. A neighbour introduces another node by repeating a prime that the other node found earlier.
+		// 2. A neighbour repeats a prime that this node has already accepted, for example to introduce its finder.
 		const isOldPrime = message.data !== TEST_BROADCAST_EXPONENT && acceptedExponents.includes(message.data);
-		// 3. To introduce a node that has found no prime, a neighbour sends the dummy exponent in that node's name.
+		// 3. A neighbour introduces another node by repeating a PRIME with the dummy exponent that the other node sent earlier.
 		const isNewOriginator = message.data === TEST_BROADCAST_EXPONENT && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
 		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);

@@ -81,7 +81,7 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 	return isOwnFind && seconds !== null;
 }
 
-/** Shows a historic prime, and how long this device took to test it: the latest such prime that this node found, or else the benchmark's. */
+/** Shows a historic prime, and how long this device took to test it: the latest such prime that it found during this visit, or else the benchmark's. */
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;
 	const ownFind = primes.findLast((prime) => wasFoundDuringVisit(prime) && HISTORY.some(({ exponent }) => exponent === prime.exponent));

@@ -43,7 +43,7 @@ export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }
 
-/** A node in a browser applies no back-pressure, rate limits or bans to its links, so these outputs need no real handling. */
+/** The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so these outputs need no real handling. */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),
 	trust: () => {},

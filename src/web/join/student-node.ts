@@ -14,7 +14,7 @@ interface StudentFunction extends Source {
 /** The class closes a connection that is silent for 20 s. */
 const KEEPALIVE_INTERVAL_MS = 5_000;
 const RECONNECT_DELAY_MS = 1_000;
-/** A worker that is silent for this long is stuck in the student's function. */
+/** A worker that is silent for this long is assumed to be stuck in the student's function. */
 const HEARTBEAT_TIMEOUT_MS = 6_000;
 const STORAGE_KEY = "gimps-node class key";
 

@@ -48,7 +48,7 @@ addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
 	else if (openLinks.has(data.link)) feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
 });
 
-/** If the function throws, the message stays unanswered. The student sees the error in the exercise, which runs the same function. */
+/** If the function throws, the message stays unanswered. The student usually sees the error in the exercise, which runs the same function. */
 const respond: Respond = (state, message) => {
 	try {
 		return callRespond(studentsFunction, state, message);

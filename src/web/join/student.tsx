@@ -12,7 +12,7 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 	const status = node.isConnected ? `You are node ${node.id} of the class.` : "Your node is connecting to the class.";
 	const intro = (
 		<p class="soft" role="status">
-			<b>{name}</b>. {status} {node.error !== "" && `But ${node.error}.`} Your node handles every message with your function{" "}
+			<b>{name}</b>. {status} {node.error !== "" && `But ${node.error}.`} Your node handles its messages with your function{" "}
 			<code>respond</code>, and so do the nodes in this picture.
 		</p>
 	);

@@ -15,7 +15,7 @@ export interface Summary {
 	readonly timestamp: number;
 }
 
-/** A node that has found no prime yet is introduced to others by a PRIME for 2^2 - 1 with ttl 0. The last hop of a test broadcast looks the same. */
+/** Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. A test broadcast whose ttl has run out looks the same. */
 export function isIntroduction({ type, data, ttl }: Message): boolean {
 	return type === "PRIME" && data === 2 && ttl === 0;
 }

@@ -1,6 +1,6 @@
 // The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the routine ones summarised, or those of one type, or the
-// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it: while it has the pointer
-// or the focus, or is scrolled down.
+// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it: while it is scrolled
+// down, and from when the pointer or the focus enters it until either of them leaves.
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LogLine, Message } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
@@ -37,9 +37,9 @@ const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	"not-json": "a line that is not JSON",
 	"not-an-object": "a line that is not a JSON object",
 	"too-deep": "JSON nested too deeply",
-	"bad-field": "a field is missing or has the wrong type:",
+	"bad-field": "a field is missing or invalid:",
 	"bad-proof": "an invalid proof of its id",
-	"bad-signature": "a prime with an invalid signature",
+	"bad-signature": "a prime, lease or batch with an invalid signature",
 	"relayed-bad-signature": "forwarded a prime with an invalid signature",
 	"wrong-forwarder": "msg_forwarder is not the node at the other end:",
 	"false-claim": "claimed that a composite number is prime:",

@@ -38,7 +38,7 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	);
 }
 
-/** Cuts or restores the link to any other node. A cut also prevents two nodes from connecting later. The value of each option is its command. */
+/** Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from connecting later. The value of each option is its command. */
 function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);
 	const onChoose = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {

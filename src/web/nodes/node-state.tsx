@@ -1,4 +1,4 @@
-// The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary at the top, and the remaining fields at the bottom.
+// The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary at the top, and further fields at the bottom.
 import type { Standing } from "../../http/contract.ts";
 import { longTest, type ShownState } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";

@@ -1,5 +1,5 @@
 // The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
-// The "frontier" of a search is its lowest exponent that has no result yet.
+// The "frontier" of a search is its lowest exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
 import { longTest, type ShownSearch, stageVerb } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
@@ -94,7 +94,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 /** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, is done, or is not reported. */
 function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
 	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
-	// The strip divides the range into columns, and counts the open exponents in each. A test of p takes about p squarings. The speed was measured at the
+	// The strip divides the range into columns, and counts the open exponents in each. A test of p takes about p squarings. The speed is taken to hold at the
 	// frontier, so squarings for larger exponents, which are slower, count for more.
 	const squarings = strip.open.map((count, column) => {
 		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
@@ -171,8 +171,8 @@ function WorkTable() {
 		<>
 			<p class="idle">
 				{idle.length > 0 && `Idle: ${joinNames(idle, 9)}. `}
-				{relays.length === 1 && `${relays[0]!.name} does not search: it only forwards messages.`}
-				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search: they only forward messages.`}
+				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
+				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
 				{idle.length + relays.length === 0 && "All nodes are taking part."}
 			</p>
 			<div class="table" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
