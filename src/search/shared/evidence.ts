@@ -176,8 +176,10 @@ export class Evidence {
 		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
 		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 		const disputeKind = this.disputes.kindCausedBy(key, effect);
-		if (disputeKind === null) this.disputes.end(exponent);
-		else if (this.disputes.add(now, exponent, disputeKind)) this.#dependencies.emit(event("disputed", { exponent }));
+		// Other results, such as a repeated one, must not end a dispute: a liar could use them to cancel the check.
+		const isDecisive = key === OWN || effect.wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
+		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
+		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind)) this.#dependencies.emit(event("disputed", { exponent }));
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
 	}
 

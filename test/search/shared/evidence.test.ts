@@ -129,3 +129,15 @@ test("the proof of a PRP test does not decide a dispute between Lucas-Lehmer res
 	expect(node.evidence.onProofChecked(0, node.journalOf("prover"), contested, proved, proved).rejected).toEqual([]);
 	expect(node.evidence.isResolved(contested)).toBe(true);
 });
+
+test.each([
+	["repeats its result", [contested, "L", FALSE, 1]],
+	["adds a result of another kind of test", [contested, "R", FALSE, 1]],
+] satisfies [string, WireRecord][])("a dispute is still decided by a test if one side %s", (_, record) => {
+	const node = new EvidenceUnderTest();
+	node.publish("honest", [contested]);
+	node.publish("liar", [contested], FALSE);
+	node.evidence.addBatch(0, node.journalOf("liar"), { key: "liar", seq: 2, prev: "", time: 0, records: [record], sig: "" });
+	node.evidence.disputes.queueChecks(0);
+	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
+});
