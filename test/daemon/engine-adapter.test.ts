@@ -1,5 +1,5 @@
 // Requests of the core to the engine, with a fake engine: their answers, the state that is shown, and cancelled tests.
-import { setImmediate as turn } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
 import { SharedChecks } from "../../src/daemon/shared-checks.ts";
@@ -30,7 +30,7 @@ function start(engine: FakeEngine, checkEngine = new FakeEngine({ automatic: tru
 test("each test is answered once and counted", async () => {
 	const { adapter, inputs } = start(new FakeEngine({ automatic: true, parallel: 3 }));
 	for (const exponent of [11, 13, 23]) adapter.test(exponent);
-	await turn();
+	await nextTurn();
 	expect(inputs).toMatchObject([
 		{ type: "tested", exponent: 11, outcome: { kind: "LL", res64: "00000000000006C8" } },
 		{ type: "tested", exponent: 13, outcome: { kind: "LL", res64: "0000000000000000" } },
@@ -46,14 +46,14 @@ test("a cancelled test is never answered, and can be requested again", async () 
 	adapter.cancel(521);
 	adapter.cancel(521);
 	adapter.test(521);
-	await turn();
+	await nextTurn();
 	expect(engine.running).toEqual([521]);
 	engine.finish(521);
-	await turn();
+	await nextTurn();
 	expect(inputs).toMatchObject([{ type: "tested", exponent: 521, outcome: { res64: "0000000000000000" } }]);
 	adapter.test(607);
 	adapter.cancelAll();
-	await turn();
+	await nextTurn();
 	expect([engine.running, engine.waiting, inputs.length]).toEqual([[], [], 1]);
 });
 
@@ -63,10 +63,10 @@ test("the proof of a test is deleted if the test is cancelled while the file is 
 	const result = { exponent: 521, kind: "PRP", prime: false, res64: "A".repeat(16), shift: 1, proof: { file: "M521-7.new", power: 7 } };
 	for (const isCancelled of [false, true]) {
 		adapter.test(521);
-		await turn();
+		await nextTurn();
 		engine.finish(521, result as never);
 		if (isCancelled) adapter.cancel(521);
-		await turn();
+		await nextTurn();
 	}
 	expect(inputs).toMatchObject([{ type: "tested", outcome: { proof: { hash: "its hash" } } }, "dropped its hash"]);
 });
@@ -75,7 +75,7 @@ test("shows the running tests with their progress and remaining time", async () 
 	const engine = new FakeEngine();
 	const { adapter } = start(engine);
 	adapter.test(521);
-	await turn();
+	await nextTurn();
 	expect(adapter.running()).toEqual([]);
 	engine.overall({ exponent: 521, stage: "TF", done: 0.1, secondsToGo: 9 });
 	// Other programs divide by this number.
@@ -90,9 +90,9 @@ test("an error of the engine is reported, and answers the test", async () => {
 	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
 	adapter.test(521);
-	await turn();
+	await nextTurn();
 	engine.fail(521, "no memory");
-	await turn();
+	await nextTurn();
 	expect(inputs).toEqual(["search-failed: no memory", { type: "test-failed", exponent: 521 }]);
 });
 
@@ -102,18 +102,18 @@ test("a claimed prime is tested by the processes of the search if their tests ar
 		const checkEngine = new FakeEngine();
 		const { adapter } = start(engine, checkEngine);
 		adapter.test(607);
-		await turn();
+		await nextTurn();
 		adapter.check(2203);
-		await turn();
+		await nextTurn();
 		expect([engine.running, checkEngine.running]).toEqual(secondsPerTest < 1 ? [[607, 2203], []] : [[607], [2203]]);
 	}
 });
 
-test("a claimed prime is tested in another process if the search tests nothing", async () => {
+test("a claimed prime is tested in another process if the search is idle", async () => {
 	const { adapter, inputs } = start(new FakeEngine());
 	adapter.check(2203);
 	adapter.check(2207);
-	await turn();
+	await nextTurn();
 	expect(inputs).toMatchObject([
 		{ type: "verdict", exponent: 2203, verdict: "prime", outcome: { kind: "LL", res64: "0000000000000000" } },
 		{ type: "verdict", exponent: 2207, verdict: "composite", outcome: { kind: "LL" } },
@@ -126,13 +126,13 @@ test("a claimed prime is not tested while the search tests the same exponent, un
 		const engine = new FakeEngine();
 		const { adapter, inputs } = start(engine);
 		adapter.test(2203);
-		await turn();
+		await nextTurn();
 		adapter.check(2203);
-		await turn();
+		await nextTurn();
 		expect(inputs).toEqual([]);
 		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
-		await turn();
+		await nextTurn();
 		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
 		expect(adapter.testsDone).toBe(1);
 	}
@@ -143,26 +143,26 @@ test("the search can test an exponent again, and cancel that test, while the cla
 		const [engine, checkEngine] = [new FakeEngine({ secondsPerTest: 10 }), new FakeEngine()];
 		const { adapter, inputs } = start(engine, checkEngine);
 		adapter.test(2203);
-		await turn();
+		await nextTurn();
 		adapter.check(2203);
 		adapter.cancel(2203);
 		adapter.test(2203);
-		await turn();
+		await nextTurn();
 		expect([engine.running, checkEngine.running]).toEqual([[2203], [2203]]);
 		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
-		await turn();
+		await nextTurn();
 		expect(engine.running).toEqual([]);
 		checkEngine.finish(2203);
-		await turn();
+		await nextTurn();
 		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
 	}
 });
 
-test("a claimed prime is tested if that is fast, instead of looked up in the list", async () => {
+test("a claimed prime is tested if that is fast, instead of being looked up in the list of known primes", async () => {
 	const { adapter, inputs } = start(new FakeEngine());
 	for (const exponent of [2203, 2207]) adapter.check(exponent);
-	await turn();
+	await nextTurn();
 	expect(inputs).toMatchObject([{ verdict: "prime" }, { verdict: "composite" }]);
 	expect(adapter.testsDone).toBe(2);
 });
@@ -171,7 +171,7 @@ test("a small claimed prime is tested without the engine", async () => {
 	const engine = new FakeEngine({ automatic: false });
 	const { adapter, inputs } = start(engine, engine);
 	for (const exponent of [2, 3, 11, 13, 1277, 1279]) adapter.check(exponent);
-	await turn();
+	await nextTurn();
 	expect(inputs.map((answer) => (answer as { verdict: string }).verdict)).toEqual([
 		"prime",
 		"prime",
@@ -200,8 +200,8 @@ test("if the test of a claimed prime fails, that is reported, and the claim stay
 	const checkEngine = new FakeEngine();
 	const { adapter, inputs } = start(new FakeEngine(), checkEngine);
 	adapter.check(2207);
-	await turn();
+	await nextTurn();
 	checkEngine.fail(2207, "no memory");
-	await turn();
+	await nextTurn();
 	expect(inputs).toEqual(["check-failed: no memory", { type: "verdict", exponent: 2207, verdict: "unverified", outcome: null }]);
 });

@@ -8,8 +8,8 @@ import { SharedNetwork } from "../simulation/shared-network.ts";
 
 /** Returns a recorder, and the lines that it has written to the log. */
 function startRecorder(now: () => number) {
-	const lines: { readonly text: string; readonly facts: object }[] = [];
-	const write = (facts: object, text: string): void => void lines.push({ text, facts });
+	const lines: { readonly text: string; readonly fields: object }[] = [];
+	const write = (fields: object, text: string): void => void lines.push({ text, fields });
 	const log = { debug: write, info: write, warn: write, error: write } as unknown as Logger;
 	return { recorder: new EventRecorder(log, now), lines };
 }
@@ -27,9 +27,9 @@ test("log lines that others can cause are limited per minute, and the number of 
 	expect(written).toBeGreaterThan(50);
 	expect(written).toBeLessThan(500);
 	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", {});
-	const banned = { text: LOG_LINES.banned.text, facts: {} };
+	const banned = { text: LOG_LINES.banned.text, fields: {} };
 	const omitted = { of: LOG_LINES["claim-unverified"].text, lines: 100_000 - written };
-	expect(lines.slice(written)).toEqual([banned, { text: LOG_LINES["log-withheld"].text, facts: omitted }, banned, banned]);
+	expect(lines.slice(written)).toEqual([banned, { text: LOG_LINES["log-withheld"].text, fields: omitted }, banned, banned]);
 	expect(flood("claim-unverified")).toBe(written);
 	// Lines about the node itself are not limited.
 	expect(flood("prime-found")).toBe(100_000);
@@ -45,7 +45,7 @@ test("the summaries of messages keep their released wording", () => {
 		{ msg_type: "RESULT", data: [{ key, seq: 5, records: [[11, "F", "23"]] }] },
 	];
 	for (const message of messages) recorder.performed({ type: "message-received", message: message as never, duplicate: false }, 0);
-	expect(lines.map(({ facts }) => facts)).toMatchObject([
+	expect(lines.map(({ fields }) => fields)).toMatchObject([
 		{ about: "kkkkkkkk holds 2 cells from 100 for 30 s" },
 		{ about: "2 pages of kkkkkkkk from 5" },
 		{ about: "kkkkkkkk page 5, 1 record" },
@@ -63,7 +63,7 @@ test("nodes that search together log what happens, without fields that every lin
 	network.untilSettled(600_000);
 	network.run(10_000);
 	const lines = logs.flat();
-	for (const { facts } of lines) for (const field of ["level", "time", "node", "msg"]) expect(facts).not.toHaveProperty(field);
+	for (const { fields } of lines) for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
 	const expected = [
 		"page taken",
 		"page written",
@@ -77,10 +77,10 @@ test("nodes that search together log what happens, without fields that every lin
 	expect(lines.map(({ text }) => text)).toEqual(expect.arrayContaining(expected));
 });
 
-test("times follow the system clock, also if it is changed after the start", () => {
+test("times follow the system clock, even if it is changed after the start", () => {
 	const clock = new SystemClock();
-	for (const set of [0, 3_600_000, -86_400_000]) {
-		const now = Date.now() + set;
+	for (const offsetMs of [0, 3_600_000, -86_400_000]) {
+		const now = Date.now() + offsetMs;
 		vi.useFakeTimers({ toFake: ["Date"], now });
 		expect(Math.abs(unixSeconds(clock.now()) - now / 1_000)).toBeLessThan(2);
 		vi.useRealTimers();

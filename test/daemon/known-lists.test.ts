@@ -25,22 +25,22 @@ afterEach(() => {
 	rmSync(dataDir, { recursive: true });
 });
 
-async function readList(facts: readonly Fact[]): Promise<void> {
+async function importList(facts: readonly Fact[]): Promise<void> {
 	const store = new KnownStore(dataDir);
-	// oxlint-disable-next-line typescript/require-await -- as the lines of a file come
-	const come = async function* () {
+	// oxlint-disable-next-line typescript/require-await -- add() expects an async iterable, like the lines of a file
+	const stream = async function* () {
 		yield* facts;
 	};
-	await store.add("list", 0, come());
+	await store.add("list", 0, stream());
 	store.close();
 }
 
-/** The imported lists of a node. published: the exponents of which the search was given a factor. */
-function listsOf(key: string, isResolved = (_exponent: number) => false): { readonly lists: KnownLists; readonly published: number[] } {
+/** Opens the imported lists for a node. `published` collects the exponents whose factors were passed to the search. */
+function openLists(key: string, isResolved = (_exponent: number) => false): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
 	const feed = (input: Input): void =>
 		void (input.type === "factors-listed" && published.push(...input.factors.map(({ exponent }) => exponent)));
-	const failed = (error: Error): never => {
+	const rethrow = (error: Error): never => {
 		throw error;
 	};
 	const lists = new KnownLists({
@@ -49,18 +49,18 @@ function listsOf(key: string, isResolved = (_exponent: number) => false): { read
 		unpublishedRecords: () => 0,
 		isResolved,
 		feed,
-		onFailure: failed,
+		onFailure: rethrow,
 	});
 	opened.push(lists);
 	return { lists, published };
 }
 
 it("returns which exponents of the range to test last, how far others searched for factors, and whether residues agree", async () => {
-	await readList([...FACTORED, TESTED, BOUNDS]);
-	const { lists } = listsOf("A");
+	await importList([...FACTORED, TESTED, BOUNDS]);
+	const { lists } = openLists("A");
 	await lists.read();
-	const left = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) => lists.isListedComposite(exponent));
-	expect(left).toEqual([20_011, 20_021, 20_029]);
+	const composites = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) => lists.isListedComposite(exponent));
+	expect(composites).toEqual([20_011, 20_021, 20_029]);
 	expect(lists.triedElsewhere(20_047)).toMatchObject({ bits: 60, b1: 1_000, b2: 0 });
 	expect(lists.triedElsewhere(20_011)).toBeUndefined();
 	const agrees = (kind: "LL" | "PRP", res64: string) => lists.agreesWith(20_011, { kind, res64, shift: 0 });
@@ -68,33 +68,33 @@ it("returns which exponents of the range to test last, how far others searched f
 });
 
 it("ends without a warning if the node stops while it reads a list", async () => {
-	await readList([TESTED]);
-	const { lists } = listsOf("A");
+	await importList([TESTED]);
+	const { lists } = openLists("A");
 	const reading = lists.read();
 	lists.stop();
 	await reading;
 });
 
 it("gives each factor to the search once, except for exponents with a result, and later those of new lists", async () => {
-	await readList(FACTORED.slice(0, 2));
-	const first = listsOf("A", (exponent) => exponent === 20_021);
+	await importList(FACTORED.slice(0, 2));
+	const first = openLists("A", (exponent) => exponent === 20_021);
 	await first.lists.read();
 	void first.lists.watch();
 	await vi.waitFor(() => expect(first.published).toEqual([20_029]));
 	await vi.waitFor(() => expect(new KnownStore(dataDir).lastImportPublishedBy("A")).toBe(1));
 	first.lists.stop();
-	await readList(FACTORED);
-	const second = listsOf("A");
+	await importList(FACTORED);
+	const second = openLists("A");
 	void second.lists.watch();
 	await vi.waitFor(() => expect(second.published).toEqual([20_051]));
 });
 
 it("never gives a false factor to the search, even if the file is damaged", async () => {
-	await readList(FACTORED);
+	await importList(FACTORED);
 	const database = new DatabaseSync(join(dataDir, "known.sqlite"));
 	database.exec("UPDATE known SET factor = '38295451' WHERE exponent = 20029");
 	database.close();
-	const { lists, published } = listsOf("A");
+	const { lists, published } = openLists("A");
 	void lists.watch();
 	await vi.waitFor(() => expect(published).toEqual([20_021, 20_051]));
 });

@@ -3,23 +3,23 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { LinkConditioner, type LinkConditions } from "../../src/daemon/link-conditioner.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 
-const OPEN: LinkConditions = { delayMs: 0, isPaused: false, cut: [] };
+const NORMAL: LinkConditions = { delayMs: 0, isPaused: false, cut: [] };
 
 let clock: Clock;
-let left: string[];
+let events: string[];
 let held: boolean[];
-let wire: LinkConditioner;
+let conditioner: LinkConditioner;
 
 beforeEach(() => {
 	clock = new Clock();
-	left = [];
+	events = [];
 	held = [];
-	wire = new LinkConditioner({
+	conditioner = new LinkConditioner({
 		now: () => clock.now,
 		clock: { after: (forMs, call) => clock.after(forMs, call), hold: (isHeld) => held.push(isHeld) },
-		wake: () => left.push(`woken at ${clock.now}`),
-		send: (to, message) => left.push(`${message.msg_id} to ${to.map(({ peer }) => peer).join()} at ${clock.now}`),
-		hangUp: (link) => left.push(`hung up ${link} at ${clock.now}`),
+		wake: () => events.push(`woken at ${clock.now}`),
+		send: (to, message) => events.push(`${message.msg_id} to ${to.map(({ peer }) => peer).join()} at ${clock.now}`),
+		hangUp: (link) => events.push(`hung up ${link} at ${clock.now}`),
 	});
 });
 
@@ -29,101 +29,101 @@ function ping(msg_id: number, originator = 1) {
 
 function send(id: number, ...peers: number[]): void {
 	const to = peers.map((peer) => ({ link: peer, peer }));
-	wire.send(to, ping(id));
+	conditioner.send(to, ping(id));
 }
 
-function order(fields: Partial<LinkConditions>): void {
-	wire.handleCommand({ type: "conditions", conditions: { ...OPEN, ...fields } });
+function setConditions(fields: Partial<LinkConditions>): void {
+	conditioner.handleCommand({ type: "conditions", conditions: { ...NORMAL, ...fields } });
 }
 
 test("messages are sent at once by default", () => {
 	send(1, 2, 3);
-	expect(left).toEqual(["1 to 2,3 at 0"]);
+	expect(events).toEqual(["1 to 2,3 at 0"]);
 });
 
 describe("a delay", () => {
-	beforeEach(() => order({ delayMs: 500 }));
+	beforeEach(() => setConditions({ delayMs: 500 }));
 
 	test("holds back each message for this time, and keeps the order", () => {
 		send(1, 2);
 		clock.runUntil(200);
 		send(2, 2);
 		clock.runUntil(1_000);
-		expect(left).toEqual(["1 to 2 at 500", "2 to 2 at 700"]);
+		expect(events).toEqual(["1 to 2 at 500", "2 to 2 at 700"]);
 	});
 
 	test("that ends releases the messages that it held back, before later ones", () => {
 		send(1, 2);
-		order({});
+		setConditions({});
 		send(2, 2);
 		clock.runUntil(1_000);
-		expect(left).toEqual(["1 to 2 at 0", "2 to 2 at 0"]);
+		expect(events).toEqual(["1 to 2 at 0", "2 to 2 at 0"]);
 	});
 
 	test("also applies to the end of a link, which follows its last message", () => {
 		send(1, 2, 3);
-		wire.hangUp(2, "second link");
+		conditioner.hangUp(2, "second link");
 		clock.runUntil(1_000);
-		expect(left).toEqual(["1 to 2 at 0", "hung up 2 at 0", "1 to 3 at 500"]);
+		expect(events).toEqual(["1 to 2 at 0", "hung up 2 at 0", "1 to 3 at 500"]);
 	});
 });
 
 describe("a pause", () => {
-	beforeEach(() => order({ isPaused: true }));
+	beforeEach(() => setConditions({ isPaused: true }));
 
 	test("holds back messages and stops the node's timers until it ends", () => {
 		send(1, 2);
 		clock.runUntil(60_000);
-		expect(left).toEqual([]);
-		order({ delayMs: 100 });
+		expect(events).toEqual([]);
+		setConditions({ delayMs: 100 });
 		clock.runUntil(70_000);
-		expect(left).toEqual(["1 to 2 at 60000"]);
+		expect(events).toEqual(["1 to 2 at 60000"]);
 		expect(held).toEqual([true, false]);
 	});
 
 	test("holds back ten thousand messages to 16 peers each, and then releases the oldest", () => {
 		const peers = Array.from({ length: 16 }, (_, index) => index + 2);
 		for (let id = 0; id < 10_000; id++) send(id, ...peers);
-		expect(left).toEqual([]);
+		expect(events).toEqual([]);
 		send(10_000, ...peers);
-		expect(left).toEqual(peers.map((peer) => `0 to ${peer} at 0`));
+		expect(events).toEqual(peers.map((peer) => `0 to ${peer} at 0`));
 	});
 
-	test("can be left step by step: a step delivers the messages that were sent before it", () => {
+	test("can be stepped through: a step delivers the messages that were sent before it", () => {
 		send(1, 2);
 		clock.runUntil(1_000);
 		send(2, 3);
-		wire.handleCommand({ type: "step", before: 1_000 });
-		expect(left).toEqual(["1 to 2 at 1000"]);
-		wire.handleCommand({ type: "step", before: 1_001 });
-		expect(left).toEqual(["1 to 2 at 1000", "2 to 3 at 1000"]);
+		conditioner.handleCommand({ type: "step", before: 1_000 });
+		expect(events).toEqual(["1 to 2 at 1000"]);
+		conditioner.handleCommand({ type: "step", before: 1_001 });
+		expect(events).toEqual(["1 to 2 at 1000", "2 to 3 at 1000"]);
 	});
 });
 
 test("during a pause the node reports how many messages are held back, and a step runs its timers", () => {
-	const told: number[] = [];
-	wire.onHeld = (count) => told.push(count);
-	wire.handleCommand({ type: "turn" });
+	const reported: number[] = [];
+	conditioner.onHeld = (count) => reported.push(count);
+	conditioner.handleCommand({ type: "turn" });
 	send(1, 2);
-	order({ isPaused: true });
+	setConditions({ isPaused: true });
 	send(2, 2, 3);
 	send(3, 2);
-	wire.handleCommand({ type: "turn" });
+	conditioner.handleCommand({ type: "turn" });
 	clock.runUntil(1_000);
-	expect(told).toEqual([3]);
-	expect(left).toEqual(["1 to 2 at 0", "woken at 0"]);
-	wire.handleCommand({ type: "step", before: 1 });
+	expect(reported).toEqual([3]);
+	expect(events).toEqual(["1 to 2 at 0", "woken at 0"]);
+	conditioner.handleCommand({ type: "step", before: 1 });
 	clock.runUntil(2_000);
-	expect(told).toEqual([3, 0]);
+	expect(reported).toEqual([3, 0]);
 });
 
 test("no message crosses a cut link until it is restored", () => {
-	const from = (peer: number) => wire.admits({ kind: "message", message: ping(1, peer) });
-	order({ cut: [2] });
+	const from = (peer: number) => conditioner.admits({ kind: "message", message: ping(1, peer) });
+	setConditions({ cut: [2] });
 	send(1, 2, 3);
-	expect([from(2), from(3), wire.admits({ kind: "unknown", type: "X", forwarder: 2 })]).toEqual([false, true, false]);
-	order({});
+	expect([from(2), from(3), conditioner.admits({ kind: "unknown", type: "X", forwarder: 2 })]).toEqual([false, true, false]);
+	setConditions({});
 	send(2, 2, 3);
 	expect(from(2)).toBe(true);
-	expect(left).toEqual(["1 to 3 at 0", "2 to 2,3 at 0"]);
+	expect(events).toEqual(["1 to 3 at 0", "2 to 2,3 at 0"]);
 });

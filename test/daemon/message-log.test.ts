@@ -24,12 +24,12 @@ test("keeps messages about primes longer than others", () => {
 
 test("calls a listener with each entry until it unsubscribes", () => {
 	const messageLog = new MessageLog();
-	const heard: number[] = [];
-	const leave = messageLog.onEntry(({ timestamp }) => heard.push(timestamp));
+	const received: number[] = [];
+	const unsubscribe = messageLog.onEntry(({ timestamp }) => received.push(timestamp));
 	messageLog.add(entry(1));
-	leave();
+	unsubscribe();
 	messageLog.add(entry(2));
-	expect(heard).toEqual([1]);
+	expect(received).toEqual([1]);
 });
 
 test("a later record of the same exponent corrects its finder", () => {
@@ -51,7 +51,7 @@ test("digits of Mersenne numbers", () => {
 	expect(mersenneDigits(136_279_841)).toBe(41_024_320);
 });
 
-const fault = (peer: number | null, error: string, timestamp: number) =>
+const violation = (peer: number | null, error: string, timestamp: number) =>
 	({ error, timestamp, received: true, ...(peer === null ? {} : { peer }) }) as const;
 const ping = (peer: number, timestamp: number) =>
 	({ msg_type: "PING", msg_id: 1, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null, timestamp, peer }) as const;
@@ -60,10 +60,10 @@ test("counts the messages exchanged with each node, and its protocol violations 
 	const messageLog = new MessageLog();
 	messageLog.add(ping(2, 9));
 	messageLog.add({ ...ping(2, 10), received: true });
-	messageLog.add(fault(2, "not-json", 11));
-	messageLog.add(fault(2, "bad-field ttl", 12));
-	messageLog.add(fault(2, "not-json", 13));
-	messageLog.add(fault(null, "not-json", 14));
+	messageLog.add(violation(2, "not-json", 11));
+	messageLog.add(violation(2, "bad-field ttl", 12));
+	messageLog.add(violation(2, "not-json", 13));
+	messageLog.add(violation(null, "not-json", 14));
 	expect(messageLog.peers.list).toEqual([
 		{
 			peer: 2,
@@ -83,20 +83,20 @@ test("counts the messages exchanged with each node, and its protocol violations 
 test("knows which peers were evicted and have not returned; after a reset there are none", () => {
 	const messageLog = new MessageLog();
 	const { peers } = messageLog;
-	const missed = () => peers.list.filter(({ evicted }) => evicted !== null).map(({ peer }) => peer);
+	const evictedPeers = () => peers.list.filter(({ evicted }) => evicted !== null).map(({ peer }) => peer);
 	for (const peer of [2, 3, 4]) messageLog.add(ping(peer, 10));
 	for (const peer of [2, 3, 4, 5]) peers.setEvicted(peer, 20);
 	peers.setEvicted(3, null);
-	expect(missed()).toEqual([2, 4]);
+	expect(evictedPeers()).toEqual([2, 4]);
 	messageLog.clear(0);
-	expect(missed()).toEqual([]);
+	expect(evictedPeers()).toEqual([]);
 });
 
 test("keeps a limited number of nodes and violations, and drops those first that were silent for the longest time", () => {
 	const messageLog = new MessageLog();
 	messageLog.add({ ...ping(1, 1_000), received: true });
 	for (let peer = 2; peer < 1_000; peer++) messageLog.add({ ...ping(peer, peer - 1_000), received: true });
-	for (let exponent = 0; exponent < 100; exponent++) messageLog.add(fault(1, `false-claim ${exponent}`, exponent));
+	for (let exponent = 0; exponent < 100; exponent++) messageLog.add(violation(1, `false-claim ${exponent}`, exponent));
 	const { list } = messageLog.peers;
 	expect(list.length).toBe(64);
 	expect(list.find(({ peer }) => peer === 1)?.faults.map(({ error }) => error)).toEqual(

@@ -49,26 +49,26 @@ function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9): Proo
 	return new ProofFiles({ folder, maxBytes, engine: { verifyProof }, feed, onFailure: ({ message }) => failures.push(message) });
 }
 
-async function made(files: ProofFiles, content = CONTENT): Promise<string> {
+async function addOwnProof(files: ProofFiles, content = CONTENT): Promise<string> {
 	const file = join(folder, `M${EXPONENT}-1.new`);
 	await writeFile(file, content);
 	const proof = await files.addOwn({ ...SUMMARY, file });
 	return proof!.hash;
 }
 
-const answer = (): Promise<Input> => until("it answers", () => inputs.shift());
+const nextInput = (): Promise<Input> => until("the next input is fed", () => inputs.shift());
 
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
-	expect(await made(files)).toBe(HASH);
+	expect(await addOwnProof(files)).toBe(HASH);
 	files.readPiece(1, HASH, 0);
-	expect(await answer()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+	expect(await nextInput()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 	files.readPiece(2, HASH, PROOF_PIECE_BYTES);
-	expect(await answer()).toEqual({ type: "piece-read", id: 2, bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES) });
+	expect(await nextInput()).toEqual({ type: "piece-read", id: 2, bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES) });
 	files.readPiece(3, "x".repeat(43), 0);
-	expect(await answer()).toEqual({ type: "piece-read", id: 3, bytes: "" });
+	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
 	files.drop(HASH);
-	await until("it is gone", async () => (await readdir(folder)).length === 0);
+	await until("the proof is deleted", async () => (await readdir(folder)).length === 0);
 });
 
 test.each<[object, Partial<ProofVerdict> | Error]>([
@@ -76,56 +76,56 @@ test.each<[object, Partial<ProofVerdict> | Error]>([
 	[{ type: "false" }, { refusal: "it does not hold" }],
 	[{ type: "false" }, { base: 5 }],
 	[{ type: "failed" }, new EngineError("the machine is tired")],
-])("a received proof has the result %j", async (verdict, says) => {
-	const files = open(says);
+])("a received proof has the result %j", async (verdict, engineResult) => {
+	const files = open(engineResult);
 	for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
 		files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 	files.check(EXPONENT, HASH);
-	expect(await answer()).toEqual({ type: "proof-checked", exponent: EXPONENT, verdict });
-	expect(failures).toEqual(says instanceof Error ? [says.message] : []);
+	expect(await nextInput()).toEqual({ type: "proof-checked", exponent: EXPONENT, verdict });
+	expect(failures).toEqual(engineResult instanceof Error ? [engineResult.message] : []);
 });
 
-test("a received proof is sent to others if it is valid, and deleted if it is not", async () => {
+test("a valid received proof is sent to others, and stays if a later download with its hash is refused", async () => {
 	for (const refusal of [null, "it does not hold"]) {
 		const files = open({ refusal });
 		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
 			files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 		files.check(EXPONENT, HASH);
-		await answer();
+		await nextInput();
 		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
 		if (refusal !== null) files.drop(HASH);
-		await until("it has one file", async () => (await readdir(folder)).length === 1);
+		await until("only one file is left", async () => (await readdir(folder)).length === 1);
 		files.readPiece(1, HASH, 0);
-		expect(await answer()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+		expect(await nextInput()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 	}
 });
 
 test.each([
-	["of another number", proofOf(1, "M100019")],
-	["of a larger number, which takes longer", proofOf(1, "M200003")],
+	["a proof of another number", proofOf(1, "M100019")],
+	["a proof of a larger number, whose check would take longer,", proofOf(1, "M200003")],
 	[
-		"several in one",
+		"a file with several proofs",
 		Buffer.concat([Buffer.from(CONTENT.toString("latin1").replace("POWER=1", "POWER=1x2"), "latin1"), CONTENT.subarray(-25_002)]),
 	],
-	["no proof", Buffer.from("no proof")],
+	["a file that is not a proof", Buffer.from("no proof")],
 ])("%s is refused before the expensive check", async (_name, content) => {
 	const files = open(new Error("it was checked"));
 	const hash = createHash("sha256").update(content).digest("base64url");
 	for (let at = 0; at < content.length; at += PROOF_PIECE_BYTES)
 		files.storePiece(hash, at, content.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
 	files.check(EXPONENT, hash);
-	expect(await answer()).toMatchObject({ verdict: { type: "false" } });
+	expect(await nextInput()).toMatchObject({ verdict: { type: "false" } });
 });
 
-test("a file with another hash than expected is refused, even if it is valid; it can be fetched again", async () => {
+test("a file with an unexpected hash is refused, even if it is valid; it can be fetched again", async () => {
 	const files = open();
 	files.storePiece(HASH, 0, "AAAA");
 	files.check(EXPONENT, HASH);
-	expect(await answer()).toMatchObject({ verdict: { type: "wrong-file" } });
+	expect(await nextInput()).toMatchObject({ verdict: { type: "wrong-file" } });
 	files.storePiece(HASH, 0, CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES));
 	files.storePiece(HASH, PROOF_PIECE_BYTES, CONTENT.toString("base64url", PROOF_PIECE_BYTES));
 	files.check(EXPONENT, HASH);
-	expect(await answer()).toMatchObject({ verdict: { type: "holds" } });
+	expect(await nextInput()).toMatchObject({ verdict: { type: "holds" } });
 });
 
 test("the oldest proofs are deleted if there is no space, and unfinished downloads of an earlier run are removed", async () => {
@@ -134,10 +134,10 @@ test("the oldest proofs are deleted if there is no space, and unfinished downloa
 	for (const byte of [1, 2, 3]) {
 		const content = Buffer.from(CONTENT);
 		content[0] = byte;
-		hashes.push(await made(files, content));
+		hashes.push(await addOwnProof(files, content));
 		await utimes(join(folder, `${hashes.at(-1)}.proof`), byte, byte);
 	}
-	await made(files);
+	await addOwnProof(files);
 	expect((await readdir(folder)).toSorted()).toEqual([`${hashes[2]}.proof`, `${HASH}.proof`].toSorted());
 	await writeFile(join(folder, "x.part"), "");
 	open();

@@ -26,16 +26,16 @@ it("the function is the file's default export, or the export respond", async () 
 	for (const respond of [one, other]) expect(guarded(respond, "x", () => {})(state, ping)).toEqual([{ do: "remember" }]);
 });
 
-const unreadable: readonly [name: string, text: string, says: RegExp][] = [
+const unreadable: readonly [name: string, text: string, expected: RegExp][] = [
 	["syntax.ts", "export default function respond() {\n\treturn [;\n}\n", /syntax\.ts:2: /],
 	["throws.ts", "const kind: string = 'x';\nnowhere();\n", /throws\.ts:2: nowhere is not defined/],
 	["nothing.ts", "export const answer = 3;\n", /nothing\.ts: it exports no function/],
 ];
 
-it.each(unreadable)("%s is reported in one line", async (name, text, says) => {
+it.each(unreadable)("%s is reported in one line", async (name, text, expected) => {
 	const reading = readRespond(write(name, text));
 	await expect(reading).rejects.toThrow(RespondFileError);
-	await expect(reading).rejects.toThrow(says);
+	await expect(reading).rejects.toThrow(expected);
 });
 
 it("a missing file is reported in one line", async () => {
@@ -43,15 +43,15 @@ it("a missing file is reported in one line", async () => {
 		await expect(readRespond(file)).rejects.toThrow(`--respond: ${file}: there is no such file`);
 });
 
-it("a function in Python has the names of the original exercise, and its errors name its lines", async () => {
+it("a function in Python can use the names of the original Python exercise, and its errors name its lines", async () => {
 	const file = write(
 		"mine.py",
 		"def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):\n\tupdate_last_heard_from(msg_forwarder)\n\tSTATE[data]\n",
 	);
-	const faults: object[] = [];
-	const respond = guarded(await readRespond(file), file, (fault) => faults.push(fault));
+	const problems: object[] = [];
+	const respond = guarded(await readRespond(file), file, (problem) => problems.push(problem));
 	expect(respond(state, prime)).toEqual([]);
-	expect(faults).toEqual([{ at: `${file}:3`, reason: "KeyError: 13" }]);
+	expect(problems).toEqual([{ at: `${file}:3`, reason: "KeyError: 13" }]);
 	const solution = await readRespond(fileURLToPath(new URL("../lab/judge/solutions/respond.py", import.meta.url)));
 	const copy = { ...prime, msg_forwarder: 5_001, ttl: 1 };
 	expect(solution({ ...state, peers: [5_002, 5_004] }, prime)).toEqual([
@@ -68,82 +68,82 @@ it("a function in Python has the names of the original exercise, and its errors 
 
 it("an error in the function is logged once with file and line, and the message is not answered", async () => {
 	const file = write("late.ts", `export default (state: any, message: any) => {\n\treturn message.data.primes;\n};\n`);
-	const faults: object[] = [];
-	const respond = guarded(await readRespond(file), file, (fault) => faults.push(fault));
+	const problems: object[] = [];
+	const respond = guarded(await readRespond(file), file, (problem) => problems.push(problem));
 	expect([respond(state, ping), respond(state, ping)]).toEqual([[], []]);
-	expect(faults).toEqual([{ at: `${file}:2`, reason: expect.stringContaining("primes") }]);
+	expect(problems).toEqual([{ at: `${file}:2`, reason: expect.stringContaining("primes") }]);
 });
 
-const unsound: readonly [what: string, given: unknown, message: Message, reason: RegExp][] = [
+const invalidAnswers: readonly [what: string, answer: unknown, message: Message, reason: RegExp][] = [
 	["nothing", undefined, ping, /not a list/],
 	["a promise", Promise.resolve([]), ping, /promise/],
-	["a word", ["remember"], ping, /"remember" is not an action/],
+	["a string in place of an action", ["remember"], ping, /"remember" is not an action/],
 	["an unknown action", [{ do: "forward" }], ping, /no such action/],
-	["a stranger that was heard", [{ do: "hear", peer: 9 }], prime, /only the forwarder/],
-	["itself that was heard", [{ do: "hear", peer: 5_001 }], prime, /only the forwarder/],
-	["half a message", [{ do: "send", to: [5_002], message: { msg_type: "PONG" } }], ping, /not a valid message: bad-field/],
+	["hear for an unrelated node", [{ do: "hear", peer: 9 }], prime, /only the forwarder/],
+	["hear for the node itself", [{ do: "hear", peer: 5_001 }], prime, /only the forwarder/],
+	["an incomplete message", [{ do: "send", to: [5_002], message: { msg_type: "PONG" } }], ping, /not a valid message: bad-field/],
 	["a message of a later protocol", [{ do: "send", to: [5_002], message: { ...ping, msg_type: "HAVE" } }], ping, /is not/],
-	["a receiver that is no number", [{ do: "send", to: "all", message: ping }], ping, /list of node ids/],
-	["a prime that a PING told", [{ do: "believe", exponent: 13, sender: 5_002 }], ping, /only a PRIME/],
-	["a prime without number", [{ do: "believe", exponent: Number.NaN, sender: 5_002 }], prime, /numbers/],
+	["a receiver that is not a number", [{ do: "send", to: "all", message: ping }], ping, /list of node ids/],
+	["believe in response to a PING", [{ do: "believe", exponent: 13, sender: 5_002 }], ping, /only a PRIME/],
+	["believe with NaN as the exponent", [{ do: "believe", exponent: Number.NaN, sender: 5_002 }], prime, /numbers/],
 ];
 
-it.each(unsound)("%s is not a valid answer, and none of its actions is done", (_what, given, message, reason) => {
-	const faults: object[] = [];
-	const actions = Array.isArray(given) ? [{ do: "remember" }, ...(given as unknown[])] : given;
-	expect(guarded((() => actions) as Respond, "mine.ts", (fault) => faults.push(fault))(state, message)).toEqual([]);
-	expect(faults).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
+it.each(invalidAnswers)("%s is not a valid answer, and none of its actions is performed", (_what, answer, message, reason) => {
+	const problems: object[] = [];
+	const actions = Array.isArray(answer) ? [{ do: "remember" }, ...(answer as unknown[])] : answer;
+	expect(guarded((() => actions) as Respond, "mine.ts", (problem) => problems.push(problem))(state, message)).toEqual([]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
 });
 
 it("a hole in the list of actions, as a doubled comma leaves it, is not a valid answer", () => {
-	const faults: object[] = [];
+	const problems: object[] = [];
 	const actions = [{ do: "remember" }];
 	actions[2] = { do: "remember" };
-	expect(guarded((() => actions) as Respond, "mine.ts", (fault) => faults.push(fault))(state, ping)).toEqual([]);
-	expect(faults).toEqual([{ at: "mine.ts", reason: "undefined is not an action" }]);
+	expect(guarded((() => actions) as Respond, "mine.ts", (problem) => problems.push(problem))(state, ping)).toEqual([]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: "undefined is not an action" }]);
 });
 
 it("the same mistake is logged once, although the messages differ", () => {
-	const faults: object[] = [];
+	const problems: object[] = [];
 	const respond = guarded(
 		(_state, message) => [{ do: "send", to: [5_002], message: { ...message, msg_type: "PONG" } as Message }],
 		"mine.ts",
-		(fault) => faults.push(fault),
+		(problem) => problems.push(problem),
 	);
 	for (let msg_id = 0; msg_id < 5; msg_id++) respond(state, { ...prime, msg_id });
-	expect(faults).toEqual([{ at: "mine.ts", reason: expect.stringContaining("bad-field data") }]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringContaining("bad-field data") }]);
 });
 
 it("a function that changes the message gets an error, and the message stays unchanged", () => {
-	const faults: object[] = [];
+	const problems: object[] = [];
 	const changes: Respond = (_state, message) => {
 		(message as { ttl: number }).ttl -= 1;
 		return [{ do: "send", to: [5_002], message }];
 	};
-	expect(guarded(changes, "mine.ts", (fault) => faults.push(fault))(state, prime)).toEqual([]);
-	expect(faults).toEqual([{ at: "mine.ts", reason: expect.stringMatching(/a message cannot be changed; send a changed copy/) }]);
+	expect(guarded(changes, "mine.ts", (problem) => problems.push(problem))(state, prime)).toEqual([]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(/a message cannot be changed; send a changed copy/) }]);
 	expect(prime.ttl).toBe(2);
 });
 
 it("a function that never ends is stopped, and that is logged", () => {
-	const faults: object[] = [];
+	const problems: object[] = [];
 	const loops = (): never => {
 		for (;;);
 	};
-	expect(guarded(loops, "mine.ts", (fault) => faults.push(fault), 50)(state, ping)).toEqual([]);
-	expect(faults).toEqual([{ at: "mine.ts", reason: expect.stringContaining("timed out") }]);
+	expect(guarded(loops, "mine.ts", (problem) => problems.push(problem), 50)(state, ping)).toEqual([]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringContaining("timed out") }]);
 });
 
 it("a thousand different errors do not fill the log", () => {
-	let told = 0;
+	let logged = 0;
 	let count = 0;
 	const respond = guarded(
 		() => {
 			throw new Error(`no. ${"x".repeat(count++)}`);
 		},
 		"mine.ts",
-		() => told++,
+		() => logged++,
 	);
 	for (let time = 0; time < 1_000; time++) respond(state, ping);
-	expect(told).toBe(64);
+	expect(logged).toBe(64);
 });

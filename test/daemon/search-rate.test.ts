@@ -15,10 +15,10 @@ it("the rate of the network is calculated from recent results of trusted keys", 
 	const rate = new SearchRate();
 	const now = 1_000 * MINUTE_MS;
 	const batch = { tests: 60, squarings: 6_000 };
-	rate.addBatch(now, { key: "known", at: now - 2_000, ...batch });
-	rate.addBatch(now, { key: "stranger", at: now - 1_000, ...batch });
-	rate.addBatch(now, { key: "known", at: now - 100 * MINUTE_MS, ...batch });
-	const isTrusted = (key: string): boolean => key === "known";
+	rate.addBatch(now, { key: "trusted", at: now - 2_000, ...batch });
+	rate.addBatch(now, { key: "untrusted", at: now - 1_000, ...batch });
+	rate.addBatch(now, { key: "trusted", at: now - 100 * MINUTE_MS, ...batch });
+	const isTrusted = (key: string): boolean => key === "trusted";
 	expect(rate.othersRate(now, isTrusted)).toEqual({ tests: 1, squarings: 100 });
 	expect(rate.othersRate(now + 10 * MINUTE_MS, isTrusted)).toEqual({ tests: 0, squarings: 0 });
 });

@@ -79,7 +79,8 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	});
 });
 
-const MOST_COLUMNS = 121;
+/** The strip divides the search range into columns for the page. 120 columns have 121 bounds. */
+const MAX_BOUNDS = 121;
 
 describe("the bounds of the strip", () => {
 	it("ascend from the lowest exponent to above the highest, or to the end of the range, in about 120 columns", async () => {
@@ -89,7 +90,7 @@ describe("the bounds of the strip", () => {
 				const [from, highest] = [Math.min(one, other), Math.max(one, other)];
 				const to = last === null ? null : Math.max(from + 1, last);
 				const { bounds } = stripBounds({ from, to, frontier, highest });
-				expect(bounds.length).toBeLessThanOrEqual(MOST_COLUMNS);
+				expect(bounds.length).toBeLessThanOrEqual(MAX_BOUNDS);
 				expect(bounds[0]).toBe(from);
 				for (const [index, bound] of bounds.entries()) if (index > 0) expect(bound).toBeGreaterThan(bounds[index - 1]!);
 				const end = bounds.at(-1)!;
@@ -100,7 +101,7 @@ describe("the bounds of the strip", () => {
 		);
 	});
 
-	it("are round numbers for ranges from 100 to 100 million", () => {
+	it("are on a logarithmic scale for a range from 100 to 100 million, and on a linear one for narrower ranges", () => {
 		const { scale, bounds } = stripBounds({ from: 100, to: null, frontier: 50_000, highest: 100_000_000 });
 		expect(scale).toBe("log");
 		expect(bounds.filter((bound) => bound <= 50_000).length).toBeGreaterThan(30);

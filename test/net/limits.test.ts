@@ -10,7 +10,7 @@ import { READ_SLICE_MS, READ_TURN_MS } from "../../src/net/read-scheduler.ts";
 /** The size of a message without its data. */
 const ENVELOPE_BYTES = 512;
 
-it("bytes: untrusted links have shorter lines than peers, these fit into a link's queue, and that into all queues together", () => {
+it("bytes: the limits ascend from an untrusted line to a trusted line, the queue of a link, and all queues together", () => {
 	expect(limits.DEFAULT_LIMITS.untrustedLineLimitBytes).toBeLessThan(limits.DEFAULT_LIMITS.lineLimitBytes);
 	expect(limits.DEFAULT_LIMITS.lineLimitBytes + limits.QUEUED_LINE_OVERHEAD_BYTES).toBeLessThan(limits.DEFAULT_LIMITS.linkQueueLimitBytes);
 	expect(limits.WRITE_BATCH_BYTES).toBeLessThan(limits.DEFAULT_LIMITS.linkQueueLimitBytes);

@@ -1,29 +1,29 @@
 // How the transport splits what a peer sends into lines, however the bytes are divided into chunks.
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type Station, Stations } from "./station.ts";
+import { type Endpoint, Endpoints } from "./endpoint.ts";
 
 type Event = string | { fault: string };
 
-const stations = new Stations();
+const endpoints = new Endpoints();
 beforeEach(async () => {
-	await stations.begin();
+	await endpoints.begin();
 	// So much time passes between two chunks that no link has to wait for its turn.
 	let nowMs = 0;
 	vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 1_000));
 });
 afterEach(async () => {
 	vi.restoreAllMocks();
-	await stations.end();
+	await endpoints.end();
 });
 
 /** What the transport reports of these chunks. */
-async function split(station: Station, chunks: readonly Uint8Array[]): Promise<Event[]> {
+async function split(endpoint: Endpoint, chunks: readonly Uint8Array[]): Promise<Event[]> {
 	const events: Event[] = [];
-	station.onLine = (_link, line) => events.push(line);
-	station.onFault = (_link, fault) => events.push({ fault });
-	const { length } = station.closed;
-	const stream = station.connected();
+	endpoint.onLine = (_link, line) => events.push(line);
+	endpoint.onFault = (_link, fault) => events.push({ fault });
+	const { length } = endpoint.closed;
+	const stream = endpoint.connected();
 	// An empty line comes first, because the first bytes of a connection may be those of a handshake.
 	for (const chunk of [Buffer.from("\n"), ...chunks.map((bytes) => Buffer.from(bytes))]) {
 		stream.push(chunk);
@@ -32,12 +32,12 @@ async function split(station: Station, chunks: readonly Uint8Array[]): Promise<E
 		chunk.fill("x");
 	}
 	stream.push(null);
-	await station.until(() => station.closed.length > length);
+	await endpoint.until(() => endpoint.closed.length > length);
 	return events;
 }
 
 /** A simple implementation for comparison, which keeps everything in memory. */
-function splitPlainly(bytes: Buffer, limitBytes: number): Event[] {
+function referenceSplit(bytes: Buffer, limitBytes: number): Event[] {
 	const events: Event[] = [];
 	let rest = bytes;
 	for (;;) {
@@ -53,8 +53,8 @@ function splitPlainly(bytes: Buffer, limitBytes: number): Event[] {
 }
 
 function cutAt(bytes: Buffer, cuts: readonly number[]): Buffer[] {
-	const places = [0, ...cuts.map((cut) => cut % (bytes.length + 1)).sort((a, b) => a - b), bytes.length];
-	return places.slice(1).map((place, index) => bytes.subarray(places[index], place));
+	const offsets = [0, ...cuts.map((cut) => cut % (bytes.length + 1)).sort((a, b) => a - b), bytes.length];
+	return offsets.slice(1).map((offset, index) => bytes.subarray(offsets[index], offset));
 }
 
 /** Random bytes with many line ends, incomplete characters and long lines. */
@@ -73,10 +73,10 @@ describe("a transport", () => {
 	it.each([1, 8, 30])(
 		"returns the same lines and errors, however the bytes are divided into chunks, with lines of up to %i bytes",
 		async (limit) => {
-			const station = await stations.listening({ lineLimitBytes: limit });
+			const endpoint = await endpoints.listening({ lineLimitBytes: limit });
 			await fc.assert(
 				fc.asyncProperty(streams, fc.array(fc.nat(), { maxLength: 20 }), async (bytes, cuts) => {
-					expect(await split(station, cutAt(bytes, cuts))).toEqual(splitPlainly(bytes, limit));
+					expect(await split(endpoint, cutAt(bytes, cuts))).toEqual(referenceSplit(bytes, limit));
 				}),
 				{ numRuns: 300 },
 			);
@@ -85,8 +85,8 @@ describe("a transport", () => {
 
 	it.each<[string, string, Event[]]>([
 		["one line", "a\n", ["a"]],
-		["a return before the end", "a\r\nb\n", ["a", "b"]],
-		["only one return", "a\r\r\n", ["a\r"]],
+		["CRLF line endings", "a\r\nb\n", ["a", "b"]],
+		["two carriage returns, of which only one is removed", "a\r\r\n", ["a\r"]],
 		["empty lines", "\n\r\n\na\n", ["a"]],
 		["an unfinished line", "a\nb", ["a"]],
 		["spaces", " \n", [" "]],
@@ -96,21 +96,21 @@ describe("a transport", () => {
 		["a line that never ends", "123456789", [{ fault: "line-too-long" }]],
 		["bytes, not characters", "素数素\n", [{ fault: "line-too-long" }]],
 	])("handles %s", async (_name, text, events) => {
-		const station = await stations.listening({ lineLimitBytes: 8 });
-		expect(await split(station, [Buffer.from(text)])).toEqual(events);
+		const endpoint = await endpoints.listening({ lineLimitBytes: 8 });
+		expect(await split(endpoint, [Buffer.from(text)])).toEqual(events);
 		expect(
 			await split(
-				station,
+				endpoint,
 				[...Buffer.from(text)].map((byte) => Uint8Array.of(byte)),
 			),
 		).toEqual(events);
 	});
 
 	it("refuses invalid UTF-8, and continues with the next line", async () => {
-		const station = await stations.listening();
+		const endpoint = await endpoints.listening();
 		for (const bad of [[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xf4, 0x90, 0x80, 0x80], [0xe7, 0xb4]]) {
 			const bytes = Buffer.concat([Buffer.from("a\n"), Buffer.from(bad), Buffer.from("\nb\n")]);
-			expect(await split(station, [bytes])).toEqual(["a", { fault: "invalid-utf8" }, "b"]);
+			expect(await split(endpoint, [bytes])).toEqual(["a", { fault: "invalid-utf8" }, "b"]);
 		}
 	});
 });

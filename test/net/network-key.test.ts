@@ -3,34 +3,34 @@ import { randomBytes } from "node:crypto";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { formatNetworkKey, parseNetworkKey } from "../../src/net/network-key.ts";
-import { ended, plainSocket, Stations } from "./station.ts";
+import { ended, plainSocket, Endpoints } from "./endpoint.ts";
 
-const stations = new Stations();
-beforeEach(() => stations.begin());
-afterEach(() => stations.end());
+const endpoints = new Endpoints();
+beforeEach(() => endpoints.begin());
+afterEach(() => endpoints.end());
 
 const KEY = randomBytes(32);
 const SECRET = '{"secret":"forty-four thousand four hundred and ninety-seven"}';
 
 /** A proxy that records or changes the bytes between a client and the port. */
-class Wire {
+class TcpProxy {
 	readonly seen: Buffer[] = [];
-	alters = false;
+	isCorrupting = false;
 	readonly #server: Server;
 	readonly #sockets = new Set<Socket>();
 
 	constructor(port: number) {
 		this.#server = createServer((socket) => {
-			const onward = connect({ host: "127.0.0.1", port });
+			const upstream = connect({ host: "127.0.0.1", port });
 			for (const [from, to] of [
-				[socket, onward],
-				[onward, socket],
+				[socket, upstream],
+				[upstream, socket],
 			] as const) {
 				this.#sockets.add(from);
 				from.on("error", () => {}).on("close", () => to.destroy());
 				from.on("data", (chunk: Buffer) => {
 					this.seen.push(Buffer.from(chunk));
-					if (this.alters) chunk[chunk.length - 1]! ^= 1;
+					if (this.isCorrupting) chunk[chunk.length - 1]! ^= 1;
 					to.write(chunk);
 				});
 			}
@@ -63,9 +63,9 @@ test("the text of a key file is parsed, and any other text is refused", () => {
 });
 
 test("two nodes with the same key exchange lines, which a proxy between them cannot read", async () => {
-	const [one, two] = [await stations.listening({}, KEY), await stations.listening({}, KEY)];
-	const wire = new Wire(one.port);
-	two.transport.dial(await wire.listen());
+	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, KEY)];
+	const proxy = new TcpProxy(one.port);
+	two.transport.dial(await proxy.listen());
 	await two.until(() => two.opened.length === 1);
 	await one.until(() => one.opened.length === 1);
 	two.transport.send([two.opened[0]!.link], JSON.parse(SECRET));
@@ -73,27 +73,27 @@ test("two nodes with the same key exchange lines, which a proxy between them can
 	one.transport.send([one.opened[0]!.link], JSON.parse(SECRET));
 	await two.until(() => two.lines.length === 1);
 	expect([one.lines[0]?.line, two.lines[0]?.line]).toEqual([SECRET, SECRET]);
-	const seen = Buffer.concat(wire.seen);
+	const seen = Buffer.concat(proxy.seen);
 	expect(seen.length).toBeGreaterThan(2 * SECRET.length);
 	expect(seen.includes("forty-four")).toBe(false);
-	await wire.close();
+	await proxy.close();
 });
 
 test("a changed byte ends the link before a line is read", async () => {
-	const [one, two] = [await stations.listening({}, KEY), await stations.listening({}, KEY)];
-	const wire = new Wire(one.port);
-	two.transport.dial(await wire.listen());
+	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, KEY)];
+	const proxy = new TcpProxy(one.port);
+	two.transport.dial(await proxy.listen());
 	await one.until(() => one.opened.length === 1);
 	await two.until(() => two.opened.length === 1);
-	wire.alters = true;
+	proxy.isCorrupting = true;
 	two.transport.send([two.opened[0]!.link], JSON.parse(SECRET));
 	await one.until(() => one.closed.length === 1);
 	expect(one.lines).toEqual([]);
-	await wire.close();
+	await proxy.close();
 });
 
 test("with different keys there is no link, and both nodes report the reason", async () => {
-	const [one, two] = [await stations.listening({}, KEY), await stations.listening({}, randomBytes(32))];
+	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, randomBytes(32))];
 	two.transport.dial(one.address);
 	await two.until(() => two.dialsFailed.length === 1);
 	await one.until(() => one.refused.length === 1);
@@ -103,18 +103,18 @@ test("with different keys there is no link, and both nodes report the reason", a
 });
 
 test("a different key is also reported if the other node runs on an older version of Node", async () => {
-	const station = await stations.listening({}, KEY);
+	const endpoint = await endpoints.listening({}, KEY);
 	const illegalParameter = Buffer.from([21, 3, 3, 0, 2, 2, 47]);
 	const old = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(illegalParameter)));
 	await new Promise<void>((resolve) => old.listen(0, "127.0.0.1", resolve));
-	station.transport.dial(`127.0.0.1:${(old.address() as AddressInfo).port}`);
-	await station.until(() => station.dialsFailed.length === 1);
+	endpoint.transport.dial(`127.0.0.1:${(old.address() as AddressInfo).port}`);
+	await endpoint.until(() => endpoint.dialsFailed.length === 1);
 	old.close();
-	expect(station.dialsFailed[0]?.reason).toBe("another network key");
+	expect(endpoint.dialsFailed[0]?.reason).toBe("another network key");
 });
 
 test("if only one node has a key, no line is read, and both nodes report the reason", async () => {
-	const [open, closed] = [await stations.listening(), await stations.listening({}, KEY)];
+	const [open, closed] = [await endpoints.listening(), await endpoints.listening({}, KEY)];
 	closed.transport.dial(open.address);
 	await closed.until(() => closed.dialsFailed.length === 1);
 	await open.until(() => open.closed.length === 1);
@@ -132,7 +132,7 @@ test("if only one node has a key, no line is read, and both nodes report the rea
 });
 
 test("a peer that stops during the handshake is not reported as having another key", async () => {
-	const one = await stations.listening({}, KEY);
+	const one = await endpoints.listening({}, KEY);
 	for (const socket of [await plainSocket(one.port), await plainSocket(one.port)]) socket.resetAndDestroy();
 	(await plainSocket(one.port)).destroy();
 	const stopping = createServer((socket) => socket.destroy());
@@ -143,10 +143,10 @@ test("a peer that stops during the handshake is not reported as having another k
 	stopping.close();
 });
 
-test("a connection that is silent during the handshake is closed soon, or earlier if others need its place", async () => {
-	const one = await stations.listening({ silentLinkLimit: 3, dialTimeoutMs: 200 }, KEY);
+test("a connection that is silent during the handshake is closed soon, or earlier if others need its slot", async () => {
+	const one = await endpoints.listening({ silentLinkLimit: 3, dialTimeoutMs: 200 }, KEY);
 	const silent = [await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port)];
-	const two = await stations.listening({}, KEY);
+	const two = await endpoints.listening({}, KEY);
 	// If this process was suspended, the peer looked silent as well, and connects again.
 	for (let dials = 1; two.opened.length === 0; dials++) {
 		two.transport.dial(one.address);
@@ -159,7 +159,7 @@ test("a connection that is silent during the handshake is closed soon, or earlie
 });
 
 test("a single peer with a slow handshake is not displaced by many connections of others", async () => {
-	const one = await stations.listening({ silentLinkLimit: 3, loopbackExempt: false, inboundPerSecond: 1_000 }, KEY);
+	const one = await endpoints.listening({ silentLinkLimit: 3, loopbackExempt: false, inboundPerSecond: 1_000 }, KEY);
 	const slow = await plainSocket(one.port, "127.0.0.2");
 	const crowd = await Promise.all(Array.from({ length: 20 }, () => plainSocket(one.port)));
 	await one.until(() => one.refused.length === 18);

@@ -40,22 +40,22 @@ afterAll(() => Promise.all(nodes.map((node) => node.destroy({ force: true }))));
 
 const LIMITS = { clients: 16, clientsPerSource: 6, burstBytes: 200_000, bytesPerSecond: 10_000 };
 
-/** A relay, and a node that knows its address. */
+/** Returns a relay, a DHT node for its clients, and the key under which that node found the relay. */
 async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer }> {
 	const port = await freePorts(2);
 	const bootstrap = [{ host, port }];
-	const table = Dht!.bootstrapper(port, host, { host, bootstrap: [] });
+	const bootstrapper = Dht!.bootstrapper(port, host, { host, bootstrap: [] });
 	const other = Dht!.bootstrapper(port + 1, host, { host, bootstrap });
 	const node = new Dht!({ host, bootstrap });
-	nodes.push(table, other, node);
+	nodes.push(bootstrapper, other, node);
 	await other.fullyBootstrapped();
 	const relay = new Relay(Dht!, () => {}, LIMITS);
 	await relay.announce(other);
 	for await (const { peers } of node.lookup(RELAY_TOPIC)) for (const { publicKey } of peers) return { relay, node, key: publicKey };
-	throw new Error("nobody relays");
+	throw new Error("no relay was found");
 }
 
-async function call(node: HyperDHT, key: Buffer): Promise<SecretStream> {
+async function connectClient(node: HyperDHT, key: Buffer): Promise<SecretStream> {
 	const stream = node.connect(key).on("error", () => {});
 	await new Promise((resolve) => stream.on("open", resolve).on("close", resolve));
 	return stream;
@@ -81,23 +81,28 @@ test.skipIf(Dht === null)(
 	"if pairs send too much, the busiest one is disconnected and new ones are refused, while others stay",
 	async () => {
 		const { relay, node, key } = await openRelay();
-		const clients = [await call(node, key), await call(node, key), await call(node, key), await call(node, key)] as const;
+		const clients = [
+			await connectClient(node, key),
+			await connectClient(node, key),
+			await connectClient(node, key),
+			await connectClient(node, key),
+		] as const;
 		const quiet = await pair(node, [clients[0], clients[1]]);
-		const loud = await pair(node, [clients[2], clients[3]]);
+		const busy = await pair(node, [clients[2], clients[3]]);
 		let received = "";
 		quiet[1].on("data", (chunk: Buffer) => (received += String(chunk)));
 		const send = async (text: string): Promise<void> => {
 			quiet[0].write(Buffer.from(text));
-			await until(`it hears "${text}"`, () => received.includes(text));
+			await until(`"${text}" arrives`, () => received.includes(text));
 		};
 		await send("before");
-		await until("the busiest is gone", () => {
-			loud[0].write(Buffer.alloc(50_000));
+		await until("the busiest client is disconnected", () => {
+			busy[0].write(Buffer.alloc(50_000));
 			return clients[2].destroyed;
 		});
 		await send("after");
-		const late = await call(node, key);
-		await until("nobody new comes in", () => late.destroyed);
+		const late = await connectClient(node, key);
+		await until("the new client is refused", () => late.destroyed);
 		expect(relay.stats.pairs).toBe(2);
 		expect(relay.stats.bytes).toBeGreaterThan(LIMITS.burstBytes);
 	},
@@ -107,10 +112,13 @@ test.skipIf(Dht === null)(
 	"the clients from one address are limited, and a client that sends more than a pairing request is disconnected",
 	async () => {
 		const { node, key } = await openRelay();
-		const crowd = await Promise.all(Array.from({ length: LIMITS.clientsPerSource + 2 }, () => call(node, key)));
-		await until("there are as many as may be", () => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource);
-		const loud = crowd.find(({ destroyed }) => !destroyed)!;
-		loud.write(Buffer.alloc(300));
-		await until("it is gone", () => loud.destroyed);
+		const crowd = await Promise.all(Array.from({ length: LIMITS.clientsPerSource + 2 }, () => connectClient(node, key)));
+		await until(
+			"only the allowed number of clients is left",
+			() => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource,
+		);
+		const busy = crowd.find(({ destroyed }) => !destroyed)!;
+		busy.write(Buffer.alloc(300));
+		await until("the client is disconnected", () => busy.destroyed);
 	},
 );

@@ -1,5 +1,5 @@
 // Measures what a network of a hundred nodes over the DHT costs. All of them run in one process with a separate DHT on loopback. They choose their peers
-// by the real address book, and only send PINGs.
+// with the real address book, and only send PINGs.
 // Prints the number of links, the memory and the processor time every half minute. They should stay constant.
 //   npm run bench:swarm -- [NODES] [MINUTES]
 import { randomBytes } from "node:crypto";
@@ -18,7 +18,7 @@ const [nodes = 100, minutes = 10] = process.argv.slice(2).map(Number);
 
 const dht = await loadDht();
 const port = await freePorts(4);
-const closeTable = await openDht({ package: dht, host: "127.0.0.1", port });
+const closeDht = await openDht({ package: dht, host: "127.0.0.1", port });
 const bootstrap = [{ host: "127.0.0.1", port }];
 
 /** Sends a PING on each link every five seconds, and answers each PING with a PONG. */
@@ -27,7 +27,7 @@ class Pinger {
 	readonly links = new Map<number, string>();
 	readonly transport: Transport;
 	readonly #book = new AddressBook({}, { random: Math.random });
-	readonly #pinging = setInterval(() => this.#say("PING", [...this.links.keys()]), PING_INTERVAL_MS);
+	readonly #pinging = setInterval(() => this.#send("PING", [...this.links.keys()]), PING_INTERVAL_MS);
 	#dialling: NodeJS.Timeout | undefined;
 
 	constructor(name: string) {
@@ -52,13 +52,13 @@ class Pinger {
 				opened: ({ link, swarmKey }) => {
 					this.transport.trust(link);
 					const address = addressOfKey(swarmKey!);
-					const left = this.#book.onDhtLinkOpened(performance.now(), address);
-					for (const [other, at] of this.links) if (at === left) this.transport.hangUp(other, "exchanged for another");
+					const replaced = this.#book.onDhtLinkOpened(performance.now(), address);
+					for (const [other, at] of this.links) if (at === replaced) this.transport.hangUp(other, "exchanged for another");
 					this.links.set(link, address);
 				},
 				dialFailed: (address) => this.#lost(address),
 				line: (link, line) => {
-					if (line.includes("PING")) this.#say("PONG", [link]);
+					if (line.includes("PING")) this.#send("PONG", [link]);
 				},
 				fault: () => {},
 				closed: (link) => {
@@ -91,7 +91,7 @@ class Pinger {
 		if (waitMs < Number.POSITIVE_INFINITY) this.#dialling = setTimeout(() => this.#dial(), waitMs);
 	}
 
-	#say(msg_type: string, links: readonly number[]): void {
+	#send(msg_type: string, links: readonly number[]): void {
 		const id = 2 ** 52 + 1;
 		this.transport.send(links, { msg_type, msg_id: Date.now(), msg_forwarder: id, msg_originator: id, ttl: 0, data: null });
 	}
@@ -120,7 +120,7 @@ for (let at = REPORT_EVERY_MS; at <= minutes * 60_000; at += REPORT_EVERY_MS) {
 	);
 }
 await Promise.all(pingers.map((pinger) => pinger.stop()));
-await closeTable();
+await closeDht();
 
 /** Returns the memory in MiB after a garbage collection. It grows for half an hour, because the system provides the 68 KiB of a stream's buffer only when they are written to. */
 function memory(): { readonly resident: number; readonly used: number } {

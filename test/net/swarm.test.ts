@@ -1,4 +1,4 @@
-// How a transport with DHT links stops, with a separate DHT on loopback, and when it uses relays, with a simulated one.
+// How the DHT side of the transport stops (tested with a separate DHT on loopback), and when it uses relays (tested with a fake DHT).
 import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import type { Duplex } from "node:stream";
@@ -15,7 +15,7 @@ import { until } from "../end-to-end/until.ts";
 
 /** Null if the optional packages are not installed. */
 const Dht = await loadDht().catch(() => null);
-const ignored = (): undefined => undefined;
+const noop = (): undefined => undefined;
 
 test.skipIf(Dht === null)(
 	"a peer that connects while the last links are closing is disconnected at once, before it proves a key",
@@ -23,26 +23,26 @@ test.skipIf(Dht === null)(
 		const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
 		const bootstrap = [{ host, port }];
 		const closeDht = await openDht({ package: Dht!, host, port });
-		const callbacks = { onRelaying: null, links: { min: 8, max: 16 }, onFound: ignored, onDhtReachable: ignored, onNobodyFound: ignored };
-		const events = { connected: ignored, refused: ignored, dialFailed: ignored };
+		const callbacks = { onRelaying: null, links: { min: 8, max: 16 }, onFound: noop, onDhtReachable: noop, onNobodyFound: noop };
+		const events = { connected: noop, refused: noop, dialFailed: noop };
 		const swarm = new Swarm(
 			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
 			{ ...events, limits: DEFAULT_LIMITS, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
 		);
 		swarm.join();
 		const caller = new Dht!({ host, bootstrap });
-		const key = await until("it is in the table", async () => {
+		const key = await until("the swarm is announced in the DHT", async () => {
 			for await (const { peers } of caller.lookup(topicOf("test", networkKey))) for (const { publicKey } of peers) return publicKey;
 			return undefined;
 		});
 		const call = (): Promise<string> =>
 			new Promise((resolve) => {
-				const stream = caller.connect(key).on("error", ignored);
-				stream.on("data", () => resolve("greeted")).on("close", () => resolve("hung up on"));
+				const stream = caller.connect(key).on("error", noop);
+				stream.on("data", () => resolve("greeted")).on("close", () => resolve("disconnected"));
 			});
 		expect(await call()).toBe("greeted");
 		swarm.stop();
-		expect(await call()).toBe("hung up on");
+		expect(await call()).toBe("disconnected");
 		await swarm.close();
 		await caller.destroy({ force: true });
 		await closeDht();
@@ -55,7 +55,7 @@ test("a node that only a relay can reach is dialled through one again after its 
 	const dials: ("direct" | "relayed")[] = [];
 	let doRelaysWork = true;
 
-	class SimulatedStream extends EventEmitter {
+	class FakeStream extends EventEmitter {
 		readonly remotePublicKey = key;
 		readonly handshakeHash = randomBytes(64);
 		readonly rawStream = { remoteHost: "192.0.2.1", remotePort: 1 };
@@ -65,7 +65,7 @@ test("a node that only a relay can reach is dialled through one again after its 
 		}
 	}
 	/** Finds one node, which is also a relay, and can connect to it only through a relay. */
-	class SimulatedDht {
+	class FakeDht {
 		readonly defaultKeyPair = { publicKey: randomBytes(32) };
 		readonly randomized = true;
 		readonly toArray = () => [];
@@ -73,14 +73,14 @@ test("a node that only a relay can reach is dialled through one again after its 
 		readonly destroy = () => Promise.resolve();
 		readonly lookup = () => ({
 			successes: 1,
-			destroy: ignored,
+			destroy: noop,
 			async *[Symbol.asyncIterator]() {
 				yield { peers: [{ publicKey: key }] };
 			},
 		});
-		connect(_key: Buffer, { relayThrough }: ConnectOptions): SimulatedStream {
+		connect(_key: Buffer, { relayThrough }: ConnectOptions): FakeStream {
 			dials.push(relayThrough === undefined ? "direct" : "relayed");
-			const stream = new SimulatedStream();
+			const stream = new FakeStream();
 			setImmediate(() => {
 				if (relayThrough !== undefined && doRelaysWork) return void stream.emit("open");
 				const code = relayThrough === undefined ? "HOLEPUNCH_ABORTED" : "ETIMEDOUT";
@@ -95,7 +95,7 @@ test("a node that only a relay can reach is dialled through one again after its 
 	let ended = Promise.withResolvers<Duplex | null>();
 	const swarm = new Swarm(
 		{
-			package: SimulatedDht as unknown as DhtPackage,
+			package: FakeDht as unknown as DhtPackage,
 			name: "test",
 			seed: randomBytes(32),
 			bootstrap: null,
@@ -103,13 +103,13 @@ test("a node that only a relay can reach is dialled through one again after its 
 			onRelaying: null,
 			links: { min: 8, max: 16 },
 			onFound: () => found.resolve(),
-			onDhtReachable: ignored,
-			onNobodyFound: ignored,
+			onDhtReachable: noop,
+			onNobodyFound: noop,
 		},
 		{
 			connected: ({ stream }) => ended.resolve(stream),
 			dialFailed: () => ended.resolve(null),
-			refused: ignored,
+			refused: noop,
 			limits: DEFAULT_LIMITS,
 			gate: new ConnectionGate(DEFAULT_LIMITS),
 			networkKey: undefined,

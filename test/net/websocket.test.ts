@@ -11,12 +11,12 @@ const PING = { msg_type: "PING", msg_id: 1, msg_forwarder: 70_001, msg_originato
 let folder: string;
 let node: DaemonProcess;
 let port: number;
-let visitors: number;
+let visitorsPort: number;
 
 beforeAll(async () => {
 	folder = await mkdtemp(join(tmpdir(), "gimps-visitors-"));
-	[port, visitors] = [await freePorts(), await freePorts()];
-	const options = ["--port", port, "--visitors", visitors, "--data-dir", folder, "--workers", 0, "--search", "alone"].map(String);
+	[port, visitorsPort] = [await freePorts(), await freePorts()];
+	const options = ["--port", port, "--visitors", visitorsPort, "--data-dir", folder, "--workers", 0, "--search", "alone"].map(String);
 	node = await new DaemonProcess(options).listening();
 });
 
@@ -27,7 +27,7 @@ afterAll(async () => {
 
 /** Sends these messages at once. Returns the first answer of the given type, or how the connection ended. */
 async function ask(messages: readonly string[], type: string, headers: Record<string, string> = {}): Promise<object | string> {
-	const socket = new WebSocket(`ws://127.0.0.1:${visitors}/connect/${port}`, { headers });
+	const socket = new WebSocket(`ws://127.0.0.1:${visitorsPort}/connect/${port}`, { headers });
 	const { promise, resolve } = Promise.withResolvers<object | string>();
 	socket.on("error", ({ message }) => resolve(message));
 	socket.on("close", () => resolve("closed"));
@@ -43,7 +43,7 @@ async function ask(messages: readonly string[], type: string, headers: Record<st
 
 test("a browser is a peer: each message of its WebSocket is a message of the protocol", async () => {
 	expect(await ask([JSON.stringify(PING)], "PONG")).toMatchObject({ msg_type: "PONG", msg_forwarder: port });
-	const network: unknown = await (await fetch(`http://127.0.0.1:${visitors}/network`)).json();
+	const network: unknown = await (await fetch(`http://127.0.0.1:${visitorsPort}/network`)).json();
 	expect(network).toMatchObject({
 		nodes: [{ id: port, name: expect.stringMatching(/./) }],
 		visitors: [],
@@ -63,13 +63,13 @@ test("another website cannot connect, and a message that is too long ends the co
 
 test("visitors have no control over the node", async () => {
 	for (const path of ["state", "sleep", `${port}/sleep`, "cluster/kill/1", "../package.json"])
-		expect((await fetch(`http://127.0.0.1:${visitors}/${path}`, { method: path === "state" ? "GET" : "POST" })).status).toBe(404);
+		expect((await fetch(`http://127.0.0.1:${visitorsPort}/${path}`, { method: path === "state" ? "GET" : "POST" })).status).toBe(404);
 });
 
 test("a private network has no visitors, since a browser cannot have its key", async () => {
 	const key = join(folder, "club.key");
 	await new DaemonProcess(["key", key]).ended;
-	const refused = new DaemonProcess(["--port", String(port), "--visitors", String(visitors), "--network-key", key]);
+	const refused = new DaemonProcess(["--port", String(port), "--visitors", String(visitorsPort), "--network-key", key]);
 	expect((await refused.ended).code).toBe(2);
 	expect(refused.stderr).toContain("--visitors cannot be given with --network-key");
 });

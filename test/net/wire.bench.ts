@@ -8,14 +8,14 @@ import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { Transport } from "../../src/net/transport.ts";
-import { type Order, roundOf, type Traffic } from "./wire.peer.ts";
+import { type Command, roundOf, type Traffic } from "./wire.peer.ts";
 
 const ROUNDS = 11;
 const MESSAGES = 100_000;
 const IDLE_PEERS = 100;
 const GOAL_IDLE_BYTES = 32 * 1024;
 
-const TRAFFICS: Readonly<Record<string, Traffic>> = {
+const TRAFFIC_MIXES: Readonly<Record<string, Traffic>> = {
 	"four nodes' traffic: 2 PING, 2 PONG, 3 PRIME": { pings: 2, pongs: 2, primes: 3 },
 	"only PRIMEs seen before": { pings: 0, pongs: 0, primes: 1 },
 	"only PINGs, each answered": { pings: 1, pongs: 0, primes: 0 },
@@ -23,16 +23,16 @@ const TRAFFICS: Readonly<Record<string, Traffic>> = {
 
 const peer = fork(new URL("wire.peer.ts", import.meta.url), ["peer"]);
 
-function tell(order: Order): void {
-	peer.send(order);
+function sendCommand(command: Command): void {
+	peer.send(command);
 }
 
 /** A node without timers, consisting of its transport and its protocol. */
-class Station {
+class BenchNode {
 	readonly transport: Transport;
 	lines = 0;
 	opened = 0;
-	closedWhy = "";
+	closeReason = "";
 	onLine: () => void = () => {};
 	readonly #node = new Node(
 		{ id: 5001, key: null, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 1, searches: false },
@@ -55,7 +55,7 @@ class Station {
 				},
 				fault: (link, code) => this.#feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
 				closed: (link, reason) => {
-					this.closedWhy = reason;
+					this.closeReason = reason;
 					this.#feed({ type: "closed", link, reason });
 				},
 				refused: () => {},
@@ -73,7 +73,7 @@ class Station {
 				);
 			} else if (output.type === "trust") this.transport.trust(output.link);
 			else if (output.type === "close-link") this.transport.hangUp(output.link, output.reason);
-			else if (output.type === "fault") throw new Error(`the benchmark's own messages are at fault: ${output.fault.code}`);
+			else if (output.type === "fault") throw new Error(`the benchmark's own messages violate the protocol: ${output.fault.code}`);
 		}
 	}
 }
@@ -91,22 +91,22 @@ async function bareServer(onLine: (value: unknown) => void): Promise<{ port: num
 		});
 	});
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-	// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a TCP server that listens
+	// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a listening TCP server has an AddressInfo
 	return { port: (server.address() as AddressInfo).port, close: () => server.close() };
 }
 
 /** Returns the processor time of this thread for each message, in microseconds. */
-async function microseconds(order: Order, lastLine: Promise<void>): Promise<number> {
+async function microseconds(command: Command, lastLine: Promise<void>): Promise<number> {
 	const before = process.threadCpuUsage();
-	tell(order);
+	sendCommand(command);
 	await lastLine;
 	const { user, system } = process.threadCpuUsage(before);
 	return (user + system) / MESSAGES;
 }
 
 async function compare(name: string, traffic: Traffic): Promise<void> {
-	const station = new Station();
-	const { port } = await station.transport.listen();
+	const node = new BenchNode();
+	const { port } = await node.transport.listen();
 	let bareLines = 0;
 	let onBareLine = (): void => {};
 	const bare = await bareServer(() => {
@@ -116,11 +116,11 @@ async function compare(name: string, traffic: Traffic): Promise<void> {
 	const times: { ours: number; bare: number; memory: number }[] = [];
 	for (let round = 0; round < ROUNDS; round++) {
 		const goal = (round + 1) * MESSAGES;
-		const order = { type: "flood", traffic, round, messages: MESSAGES } as const;
-		const heard = new Promise<void>((resolve) => (station.onLine = () => station.lines === goal && resolve()));
-		const ours = await microseconds({ ...order, port }, heard);
-		const bareHeard = new Promise<void>((resolve) => (onBareLine = () => bareLines === goal && resolve()));
-		times.push({ ours, bare: await microseconds({ ...order, port: bare.port }, bareHeard), memory: inMemory(traffic, round) });
+		const command = { type: "flood", traffic, round, messages: MESSAGES } as const;
+		const received = new Promise<void>((resolve) => (node.onLine = () => node.lines === goal && resolve()));
+		const ours = await microseconds({ ...command, port }, received);
+		const bareReceived = new Promise<void>((resolve) => (onBareLine = () => bareLines === goal && resolve()));
+		times.push({ ours, bare: await microseconds({ ...command, port: bare.port }, bareReceived), memory: inMemory(traffic, round) });
 	}
 	const ours = median(times.map((time) => time.ours));
 	const other = median(times.map((time) => time.bare));
@@ -129,7 +129,7 @@ async function compare(name: string, traffic: Traffic): Promise<void> {
 	console.log(`  this node         ${rate(ours)}`);
 	console.log(`  bare, same socket ${rate(other)}  ratio ${(other / ours).toFixed(2)}`);
 	console.log(`  bare, in memory   ${rate(memory)}  ratio ${(memory / ours).toFixed(2)}`);
-	await station.transport.stop();
+	await node.transport.stop();
 	bare.close();
 }
 
@@ -149,14 +149,14 @@ function inMemory(traffic: Traffic, round: number): number {
 
 /** Returns the memory for each of many idle peers, after a PING and its answer. */
 async function idleBytes(): Promise<number> {
-	const station = new Station();
-	const { port } = await station.transport.listen();
+	const node = new BenchNode();
+	const { port } = await node.transport.listen();
 	const before = memoryBytes();
-	tell({ type: "idle", port, peers: IDLE_PEERS });
-	await new Promise<void>((resolve) => (station.onLine = () => station.lines === IDLE_PEERS && resolve()));
+	sendCommand({ type: "idle", port, peers: IDLE_PEERS });
+	await new Promise<void>((resolve) => (node.onLine = () => node.lines === IDLE_PEERS && resolve()));
 	for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
 	const after = memoryBytes();
-	await station.transport.stop();
+	await node.transport.stop();
 	const heap = (after.heap - before.heap) / IDLE_PEERS;
 	const resident = (after.resident - before.resident) / IDLE_PEERS;
 	console.log(
@@ -167,29 +167,29 @@ async function idleBytes(): Promise<number> {
 
 /** Returns the most data that is queued for a peer that never reads, until it is disconnected. */
 async function unreadBytes(): Promise<number> {
-	const station = new Station();
-	const { port } = await station.transport.listen();
-	tell({ type: "deaf", port });
-	while (station.opened === 0) await new Promise((resolve) => setImmediate(resolve));
+	const node = new BenchNode();
+	const { port } = await node.transport.listen();
+	sendCommand({ type: "never-read", port });
+	while (node.opened === 0) await new Promise((resolve) => setImmediate(resolve));
 	const before = memoryBytes();
-	let most = 0;
+	let maxQueued = 0;
 	let cost = 0;
 	let measuredAt = 0;
-	for (let sent = 0; station.closedWhy === ""; sent++) {
-		station.transport.send([1], { msg_type: "PRIME", msg_id: sent, msg_forwarder: 5001, msg_originator: 5003, ttl: 1, data: 21_701 });
-		const { queuedBytes } = station.transport.stats();
+	for (let sent = 0; node.closeReason === ""; sent++) {
+		node.transport.send([1], { msg_type: "PRIME", msg_id: sent, msg_forwarder: 5001, msg_originator: 5003, ttl: 1, data: 21_701 });
+		const { queuedBytes } = node.transport.stats();
 		if (queuedBytes > measuredAt + DEFAULT_LIMITS.linkQueueLimitBytes / 10) {
 			measuredAt = queuedBytes;
 			cost = Math.max(cost, memoryBytes().heap - before.heap);
 		}
-		most = Math.max(most, queuedBytes);
+		maxQueued = Math.max(maxQueued, queuedBytes);
 		if (sent % 100 === 0) await new Promise((resolve) => setImmediate(resolve));
 	}
 	console.log(
-		`an unread peer     ${kib(most)} queued at most (cap ${kib(DEFAULT_LIMITS.linkQueueLimitBytes)}), ${kib(cost)} of heap and buffers; then: ${station.closedWhy}`,
+		`a stalled peer     ${kib(maxQueued)} queued at most (cap ${kib(DEFAULT_LIMITS.linkQueueLimitBytes)}), ${kib(cost)} of heap and buffers; then: ${node.closeReason}`,
 	);
-	await station.transport.stop();
-	return most;
+	await node.transport.stop();
+	return maxQueued;
 }
 
 function memoryBytes(): { heap: number; resident: number } {
@@ -214,13 +214,13 @@ function kib(bytes: number): string {
 	return `${(bytes / 1_024).toFixed(1)} KiB`;
 }
 
-for (const [name, traffic] of Object.entries(TRAFFICS)) await compare(name, traffic);
+for (const [name, traffic] of Object.entries(TRAFFIC_MIXES)) await compare(name, traffic);
 const idle = await idleBytes();
 const unread = await unreadBytes();
-tell({ type: "end" });
+sendCommand({ type: "end" });
 const missed = [
 	...(idle > GOAL_IDLE_BYTES ? [`an idle peer takes ${kib(idle)}, more than ${kib(GOAL_IDLE_BYTES)}`] : []),
-	...(unread > DEFAULT_LIMITS.linkQueueLimitBytes ? [`${kib(unread)} were queued for an unread peer, more than its cap`] : []),
+	...(unread > DEFAULT_LIMITS.linkQueueLimitBytes ? [`${kib(unread)} were queued for a peer that does not read, more than its cap`] : []),
 ];
 console.log(missed.length === 0 ? "memory stays within its bounds" : `failed: ${missed.join("; ")}`);
 process.exitCode = missed.length === 0 ? 0 : 1;

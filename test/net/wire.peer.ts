@@ -1,7 +1,7 @@
 // The peers of the wire benchmark, in a separate process. On request of its parent they send many messages, stay idle, or do not read.
 import { connect, type Socket } from "node:net";
 
-/** The messages that a peer sends. Their numbers continue in each round, so that they are not duplicates of earlier ones. */
+/** The messages that a peer sends. Their ids keep increasing from round to round, so that they are not duplicates of earlier ones. */
 export interface Traffic {
 	/** Messages in a cycle of PINGs (answered), PONGs, and PRIMEs that were seen before. */
 	readonly pings: number;
@@ -9,10 +9,10 @@ export interface Traffic {
 	readonly primes: number;
 }
 
-export type Order =
+export type Command =
 	| { readonly type: "flood"; readonly port: number; readonly traffic: Traffic; readonly round: number; readonly messages: number }
 	| { readonly type: "idle"; readonly port: number; readonly peers: number }
-	| { readonly type: "deaf"; readonly port: number }
+	| { readonly type: "never-read"; readonly port: number }
 	| { readonly type: "end" };
 
 export const FLOODER = 5002;
@@ -43,23 +43,23 @@ async function connected(port: number): Promise<Socket> {
 	return socket;
 }
 
-async function obey(order: Order): Promise<void> {
-	switch (order.type) {
+async function execute(command: Command): Promise<void> {
+	switch (command.type) {
 		case "flood": {
-			const socket = sockets.get(order.port) ?? (await connected(order.port)).resume();
-			sockets.set(order.port, socket);
-			socket.write(roundOf(order.traffic, order.round, order.messages));
+			const socket = sockets.get(command.port) ?? (await connected(command.port)).resume();
+			sockets.set(command.port, socket);
+			socket.write(roundOf(command.traffic, command.round, command.messages));
 			return;
 		}
 		case "idle":
-			for (let peer = 0; peer < order.peers; peer++) {
+			for (let peer = 0; peer < command.peers; peer++) {
 				const id = 10_000 + peer;
 				const ping = { msg_type: "PING", msg_id: 1, msg_forwarder: id, msg_originator: id, ttl: 0, data: null };
-				(await connected(order.port)).resume().write(`${JSON.stringify(ping)}\n`);
+				(await connected(command.port)).resume().write(`${JSON.stringify(ping)}\n`);
 			}
 			return;
-		case "deaf":
-			await connected(order.port);
+		case "never-read":
+			await connected(command.port);
 			return;
 		case "end":
 			process.exit(0);
@@ -67,6 +67,6 @@ async function obey(order: Order): Promise<void> {
 }
 
 if (process.argv[2] === "peer") {
-	process.on("message", (order: Order) => void obey(order));
+	process.on("message", (command: Command) => void execute(command));
 	process.on("disconnect", () => process.exit(0));
 }

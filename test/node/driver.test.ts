@@ -9,19 +9,20 @@ import { failsQuickCheck } from "../../src/search/exponents.ts";
 import { Clock, Timer } from "../../src/simulation/clock.ts";
 
 /** Longer than the time between two attempts to write. */
-const RETRIED_MS = 10_000;
-/** Messages that may wait for storage. */
-const WAITING = 10_000;
+const RETRY_WAIT_MS = 10_000;
+/** The limit of the driver's queue, in which messages wait for storage. */
+const MAX_QUEUE_LENGTH = 10_000;
 
-class Stage {
+/** A node with one peer, a virtual clock, and fake storage and connections. */
+class Fixture {
 	readonly clock = new Clock();
 	readonly sent: AnyMessage[] = [];
-	readonly kept: number[] = [];
-	readonly told: string[] = [];
-	/** What the storage does with the next prime. */
-	keep: (done: Done) => void = (done) => done(null);
+	readonly stored: number[] = [];
+	readonly logged: string[] = [];
+	/** Decides when the next write finishes, and whether it fails. */
+	onWrite: (done: Done) => void = (done) => done(null);
 	readonly driver: Driver;
-	/** The times at which the observer was told that messages were sent. */
+	/** The sending times that were reported to the observer. */
 	readonly sentAt: number[] = [];
 	/** How long it takes to send a message. */
 	sendingTakesMs = 0;
@@ -42,7 +43,7 @@ class Stage {
 			isFactor: () => false,
 		};
 		const timer = new Timer(clock);
-		const nothing = (): void => {};
+		const noop = (): void => {};
 		const node = startNode(
 			{ ...options, search: "alone", searchOptions },
 			{
@@ -57,24 +58,24 @@ class Stage {
 						this.sent.push(message);
 						clock.runUntil(clock.now + this.sendingTakesMs);
 					},
-					dial: nothing,
-					trust: nothing,
-					credit: nothing,
-					"await-drain": nothing,
-					"close-link": nothing,
-					ban: nothing,
+					dial: noop,
+					trust: noop,
+					credit: noop,
+					"await-drain": noop,
+					"close-link": noop,
+					ban: noop,
 				},
 				storage: {
 					write: ({ primes = [] }, _isDurable, done) =>
-						this.keep((error) => {
-							if (error === null) this.kept.push(...primes.map(({ exponent }) => exponent));
+						this.onWrite((error) => {
+							if (error === null) this.stored.push(...primes.map(({ exponent }) => exponent));
 							done(error);
 						}),
-					"read-batches": nothing,
+					"read-batches": noop,
 				},
 				observer: {
 					performed: (output, at) => void (output.type === "send" && this.sentAt.push(at)),
-					write: (_, facts) => this.told.push("lost" in facts ? `kept again, lost ${facts.lost}` : facts.reason),
+					write: (_, facts) => this.logged.push("lost" in facts ? `recovered, lost ${facts.lost}` : facts.reason),
 				},
 			},
 		);
@@ -83,11 +84,11 @@ class Stage {
 			type: "opened",
 			opened: { link: 1, direction: "accepted", address: "127.0.0.1:40001", host: "127.0.0.1", loopback: true },
 		});
-		this.hear("PING", 1);
+		this.receive("PING", 1);
 		clock.runUntil(1_500);
 	}
 
-	hear(msg_type: "PING", msg_id: number): void {
+	receive(msg_type: "PING", msg_id: number): void {
 		const message = { msg_type, msg_id, msg_forwarder: 5_002, msg_originator: 5_002, ttl: 0, data: null } as const;
 		this.driver.feed({ type: "received", link: 1, received: { kind: "message", message } });
 	}
@@ -102,54 +103,54 @@ function found(exponent: number): Input {
 }
 
 test("a prime is announced after it was stored, and a PING is answered in the meantime", () => {
-	const stage = new Stage();
-	expect(stage.primesSent).toEqual([2]);
+	const fixture = new Fixture();
+	expect(fixture.primesSent).toEqual([2]);
 	let finish: Done = () => {};
-	stage.keep = (done) => void (finish = done);
-	stage.driver.feed(found(3));
-	stage.hear("PING", 2);
-	expect(stage.primesSent).toEqual([2]);
-	expect(stage.sent.at(-1)?.msg_type).toBe("PONG");
+	fixture.onWrite = (done) => void (finish = done);
+	fixture.driver.feed(found(3));
+	fixture.receive("PING", 2);
+	expect(fixture.primesSent).toEqual([2]);
+	expect(fixture.sent.at(-1)?.msg_type).toBe("PONG");
 	finish(null);
-	expect(stage.kept).toEqual([3]);
-	expect(stage.primesSent).toEqual([2, 3]);
+	expect(fixture.stored).toEqual([3]);
+	expect(fixture.primesSent).toEqual([2, 3]);
 });
 
 test("the reported time of a message is that at which its sending began, so that nobody received it earlier", () => {
-	const stage = new Stage();
-	stage.sendingTakesMs = 40;
-	stage.hear("PING", 2);
-	expect([stage.clock.now, stage.sentAt.at(-1)]).toEqual([1_540, 1_500]);
+	const fixture = new Fixture();
+	fixture.sendingTakesMs = 40;
+	fixture.receive("PING", 2);
+	expect([fixture.clock.now, fixture.sentAt.at(-1)]).toEqual([1_540, 1_500]);
 });
 
 test("a prime that cannot be stored is announced only after a later attempt has succeeded, in order", () => {
-	const stage = new Stage();
-	stage.keep = (done) => done(new Error("ENOSPC"));
-	stage.driver.feed(found(3));
-	stage.clock.runUntil(8_000);
-	stage.hear("PING", 2);
-	stage.clock.runUntil(12_500);
-	stage.driver.feed(found(5));
-	expect([stage.primesSent, stage.told]).toEqual([[2], ["ENOSPC"]]);
-	stage.keep = (done) => done(null);
-	stage.clock.runUntil(stage.clock.now + RETRIED_MS);
-	expect(stage.primesSent).toEqual([2, 3, 5]);
-	expect(stage.told).toEqual(["ENOSPC", "kept again, lost 0"]);
+	const fixture = new Fixture();
+	fixture.onWrite = (done) => done(new Error("ENOSPC"));
+	fixture.driver.feed(found(3));
+	fixture.clock.runUntil(8_000);
+	fixture.receive("PING", 2);
+	fixture.clock.runUntil(12_500);
+	fixture.driver.feed(found(5));
+	expect([fixture.primesSent, fixture.logged]).toEqual([[2], ["ENOSPC"]]);
+	fixture.onWrite = (done) => done(null);
+	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
+	expect(fixture.primesSent).toEqual([2, 3, 5]);
+	expect(fixture.logged).toEqual(["ENOSPC", "recovered, lost 0"]);
 });
 
 test("a limited number of messages waits for the storage", () => {
-	const stage = new Stage();
-	stage.keep = (done) => done(new Error("ENOSPC"));
-	stage.driver.feed(found(3));
-	for (let link = 2; link < WAITING; link++) {
+	const fixture = new Fixture();
+	fixture.onWrite = (done) => done(new Error("ENOSPC"));
+	fixture.driver.feed(found(3));
+	for (let link = 2; link < MAX_QUEUE_LENGTH; link++) {
 		const opened = { link, direction: "accepted", address: `10.0.0.1:${link}`, host: "10.0.0.1", loopback: false } as const;
-		stage.driver.feed({ type: "opened", opened });
+		fixture.driver.feed({ type: "opened", opened });
 		const id = { msg_id: 1, msg_forwarder: 6_000, msg_originator: 6_000, ttl: 0 };
-		stage.driver.feed({ type: "received", link, received: { kind: "message", message: { msg_type: "PING", ...id, data: null } } });
+		fixture.driver.feed({ type: "received", link, received: { kind: "message", message: { msg_type: "PING", ...id, data: null } } });
 	}
-	expect(stage.primesSent).toEqual([2]);
-	stage.keep = (done) => done(null);
-	stage.clock.runUntil(stage.clock.now + RETRIED_MS);
-	expect(stage.primesSent.length).toBe(WAITING);
-	expect(stage.told.at(-1)).toMatch(/lost [1-9]/);
+	expect(fixture.primesSent).toEqual([2]);
+	fixture.onWrite = (done) => done(null);
+	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
+	expect(fixture.primesSent.length).toBe(MAX_QUEUE_LENGTH);
+	expect(fixture.logged.at(-1)).toMatch(/lost [1-9]/);
 });

@@ -11,9 +11,9 @@ export class Child {
 	readonly #reader: Interface;
 	readonly #ended: Promise<unknown>;
 
-	/** before: a command, with its arguments, that in turn runs the script. */
-	constructor(script: string, args: readonly string[], before: readonly string[] = []) {
-		const [file = "", ...rest] = [...before, process.execPath, fileURLToPath(new URL(script, import.meta.url)), ...args];
+	/** `wrapper` is a command, with its arguments, that in turn runs the script, such as prlimit. */
+	constructor(script: string, args: readonly string[], wrapper: readonly string[] = []) {
+		const [file = "", ...rest] = [...wrapper, process.execPath, fileURLToPath(new URL(script, import.meta.url)), ...args];
 		this.#process = spawn(file, rest, { stdio: ["pipe", "pipe", "inherit"] });
 		this.#reader = createInterface({ input: this.#process.stdout });
 		this.#reader.on("line", (line) => this.lines.push(line));
@@ -24,17 +24,17 @@ export class Child {
 		return this.#process.pid ?? 0;
 	}
 
-	/** Returns the first line that starts with this text, also if it was printed before. */
-	async line(start: string): Promise<string> {
+	/** Returns the first line that starts with this text, even if it was printed before. */
+	async line(prefix: string): Promise<string> {
 		for (;;) {
-			const found = this.lines.find((line) => line.startsWith(start));
+			const found = this.lines.find((line) => line.startsWith(prefix));
 			if (found !== undefined) return found;
 			const outcome = await Promise.race([once(this.#reader, "line"), this.#ended.then(() => "ended" as const)]);
-			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(start))) throw new Error(`ended without "${start}"`);
+			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(prefix))) throw new Error(`ended without "${prefix}"`);
 		}
 	}
 
-	say(line: string): void {
+	writeLine(line: string): void {
 		this.#process.stdin.write(`${line}\n`);
 	}
 

@@ -26,10 +26,11 @@ describe("a damaged database", () => {
 	const reports: string[] = [];
 	// The same code runs with and without a thread, and starting one takes most of the time of these tests.
 	const open = (): Promise<NodeDatabase> => openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
-	const aside = async (): Promise<string[]> => (await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
+	const filesMovedAside = async (): Promise<string[]> =>
+		(await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
 
 	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "ledger-"));
+		folder = await mkdtemp(join(tmpdir(), "database-"));
 		path = join(folder, "ledger.sqlite");
 		reports.length = 0;
 	});
@@ -39,26 +40,26 @@ describe("a damaged database", () => {
 	async function fill(): Promise<Filled> {
 		const maker = new JournalMaker();
 		const batches = maker.batches(40, 30);
-		const ledger = await open();
-		await ledger.write({ batches });
-		await ledger.close();
+		const database = await open();
+		await database.write({ batches });
+		await database.close();
 		return { key: maker.key, batches };
 	}
 
 	/** Checks that a new database replaces it, contains this many of its batches, and can be written to. */
-	async function expectNew({ key, batches }: Filled, expected: number | "some"): Promise<void> {
-		const ledger = await open();
-		const kept = expected === "some" ? (ledger.restored.journals[0]?.seq ?? 0) : expected;
-		if (expected === "some") expect(kept).toBeGreaterThan(0);
-		const journals = kept === 0 ? [] : [{ key, seq: kept, hash: batches[kept - 1]!.hash }];
-		expect(ledger.restored).toMatchObject({ journals, lease: null });
-		expect(await batchesOf(ledger, key)).toEqual(batches.slice(0, kept).map(({ batch }) => batch));
-		const withBatches = kept === 0 ? "" : ` with the ${kept} batches that could be read`;
+	async function expectReplaced({ key, batches }: Filled, expected: number | "some"): Promise<void> {
+		const database = await open();
+		const salvaged = expected === "some" ? (database.restored.journals[0]?.seq ?? 0) : expected;
+		if (expected === "some") expect(salvaged).toBeGreaterThan(0);
+		const journals = salvaged === 0 ? [] : [{ key, seq: salvaged, hash: batches[salvaged - 1]!.hash }];
+		expect(database.restored).toMatchObject({ journals, lease: null });
+		expect(await batchesOf(database, key)).toEqual(batches.slice(0, salvaged).map(({ batch }) => batch));
+		const withBatches = salvaged === 0 ? "" : ` with the ${salvaged} batches that could be read`;
 		expect(reports).toEqual([
 			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`)),
 		]);
-		await ledger.write({ lease: leaseOf(1), batches: batches.slice(kept) });
-		await ledger.close();
+		await database.write({ lease: leaseOf(1), batches: batches.slice(salvaged) });
+		await database.close();
 		const again = await open();
 		expect(again.restored).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
 		await again.close();
@@ -73,9 +74,9 @@ describe("a damaged database", () => {
 		damaged.exec("PRAGMA journal_mode = WAL; CREATE TABLE other (value)");
 		await writeFile(`${path}-wal`, await readFile(`${path}.damaged-earlier-wal`));
 		damaged.close();
-		const ledger = await open();
-		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
-		await ledger.close();
+		const database = await open();
+		expect(await batchesOf(database, key)).toEqual(batches.map(({ batch }) => batch));
+		await database.close();
 		expect(reports).toEqual([]);
 	});
 
@@ -85,8 +86,8 @@ describe("a damaged database", () => {
 		bytes.fill(0x55, 0, 200);
 		await writeFile(path, bytes);
 		await writeFile(`${path}-wal`, "a log of no use");
-		await expectNew(filled, 0);
-		const names = (await aside()).filter((name) => !name.endsWith("-shm")).toSorted();
+		await expectReplaced(filled, 0);
+		const names = (await filesMovedAside()).filter((name) => !name.endsWith("-shm")).toSorted();
 		expect(names).toEqual([expect.stringMatching(/Z$/), expect.stringMatching(/Z-wal$/)]);
 		expect(await readFile(join(folder, names[0] ?? ""))).toEqual(bytes);
 	});
@@ -94,13 +95,13 @@ describe("a damaged database", () => {
 	it("is moved aside if its end is missing", async () => {
 		const filled = await fill();
 		await truncate(path, (await stat(path)).size - 20_000);
-		await expectNew(filled, "some");
+		await expectReplaced(filled, "some");
 	});
 
 	it.each([0, 1])("is moved aside and reported if only %i bytes of it are left", async (bytes) => {
 		const filled = await fill();
 		await truncate(path, bytes);
-		await expectNew(filled, 0);
+		await expectReplaced(filled, 0);
 	});
 
 	it("is moved aside if a character in the name of a column has changed", async () => {
@@ -108,34 +109,34 @@ describe("a damaged database", () => {
 		const bytes = await readFile(path);
 		bytes.write("x", bytes.indexOf("low INTEGER"));
 		await writeFile(path, bytes);
-		await expectNew(filled, 40);
+		await expectReplaced(filled, 40);
 	});
 
 	it("is moved aside if its version number has become negative", async () => {
 		const filled = await fill();
-		const database = new DatabaseSync(path);
-		database.exec("PRAGMA user_version = -1");
-		database.close();
-		await expectNew(filled, 40);
+		const sqlite = new DatabaseSync(path);
+		sqlite.exec("PRAGMA user_version = -1");
+		sqlite.close();
+		await expectReplaced(filled, 40);
 	});
 
 	it("is moved aside if its rows are out of order", async () => {
 		const filled = await fill();
-		const database = new DatabaseSync(path);
-		const leaves = database.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path").all();
-		database.close();
+		const sqlite = new DatabaseSync(path);
+		const leaves = sqlite.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path").all();
+		sqlite.close();
 		const [first, , third, fourth] = leaves.map(({ pgoffset }) => Number(pgoffset));
 		const bytes = await readFile(path);
 		for (const target of [third, fourth]) bytes.copy(bytes, target, first, first! + Number(leaves[0]!["pgsize"]));
 		await writeFile(path, bytes);
-		await expectNew(filled, "some");
+		await expectReplaced(filled, "some");
 	});
 
 	it.each([
 		["NULL REFERENCES journals", "NULL REFERENCES journalx"],
 		["NULL REFERENCES journals (id)", "NULL REFERENCES journals (ix)"],
 		["CHECK (id = 1)", "CHECK (id = 2)"],
-	])("is recognised at the first write if %s has become %s, and moved aside at the next start", async (definition, changed) => {
+	])("is detected at the first write if %s has become %s, and moved aside at the next start", async (definition, changed) => {
 		const filled = await fill();
 		const bytes = await readFile(path);
 		bytes.write(changed, bytes.indexOf(definition));
@@ -143,50 +144,50 @@ describe("a damaged database", () => {
 		const database = await open();
 		await expect(database.write({ lease: leaseOf(1), batches: new JournalMaker().batches(1) })).rejects.toMatchObject({ code: "damaged" });
 		await database.close();
-		await expectNew(filled, 40);
+		await expectReplaced(filled, 40);
 	});
 
 	it("is moved aside if an index lacks a journal that exists", async () => {
 		const filled = await fill();
-		const database = new DatabaseSync(path);
+		const sqlite = new DatabaseSync(path);
 		const { key } = filled;
 		const index = "SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
-		const { rootpage, bytes: pageBytes } = database.prepare(index).get()!;
-		database.close();
+		const { rootpage, bytes: pageBytes } = sqlite.prepare(index).get()!;
+		sqlite.close();
 		const bytes = await readFile(path);
 		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(pageBytes)));
 		await writeFile(path, bytes);
-		await expectNew(filled, 40);
+		await expectReplaced(filled, 40);
 	});
 
 	it.each(["notes (name, text) VALUES ('unwritten', '[[31,')", "leases (id, value) VALUES (1, '{')"])(
 		"is moved aside if a value in it is not JSON any more: %s",
 		async (values) => {
 			const filled = await fill();
-			const database = new DatabaseSync(path);
-			database.exec(`INSERT OR REPLACE INTO ${values}`);
-			database.close();
-			await expectNew(filled, 40);
+			const sqlite = new DatabaseSync(path);
+			sqlite.exec(`INSERT OR REPLACE INTO ${values}`);
+			sqlite.close();
+			await expectReplaced(filled, 40);
 		},
 	);
 
 	it("is moved aside if it belongs to another program", async () => {
-		const database = new DatabaseSync(path);
-		database.exec("CREATE TABLE dishes (name TEXT); INSERT INTO dishes VALUES ('soup')");
-		database.close();
+		const sqlite = new DatabaseSync(path);
+		sqlite.exec("CREATE TABLE dishes (name TEXT); INSERT INTO dishes VALUES ('soup')");
+		sqlite.close();
 		reports.length = 0;
-		const ledger = await open();
+		const database = await open();
 		expect(reports).toEqual([expect.stringContaining("it was moved to")]);
-		await ledger.close();
-		const moved = new DatabaseSync(join(folder, (await aside())[0] ?? ""));
+		await database.close();
+		const moved = new DatabaseSync(join(folder, (await filesMovedAside())[0] ?? ""));
 		expect(moved.prepare("SELECT name FROM dishes").get()).toEqual({ name: "soup" });
 		moved.close();
 	});
 
 	it("is not considered damaged if a user has added indexes, views, tables, columns or values", async () => {
 		const { key, batches } = await fill();
-		const database = new DatabaseSync(path);
-		database.exec(`
+		const sqlite = new DatabaseSync(path);
+		sqlite.exec(`
 			CREATE INDEX mine ON pages (high);
 			CREATE VIEW largest AS SELECT max(high) FROM pages;
 			CREATE TABLE notebook (line TEXT);
@@ -195,27 +196,27 @@ describe("a damaged database", () => {
 			ALTER TABLE journals ADD COLUMN place TEXT;
 			ANALYZE;
 			VACUUM`);
-		database.close();
-		const ledger = await open();
-		expect(ledger.restored).toMatchObject({ journals: [{ key, seq: 40 }] });
-		expect(await batchesOf(ledger, key)).toEqual(batches.map(({ batch }) => batch));
-		await ledger.write({ lease: leaseOf(1) });
-		await ledger.close();
+		sqlite.close();
+		const database = await open();
+		expect(database.restored).toMatchObject({ journals: [{ key, seq: 40 }] });
+		expect(await batchesOf(database, key)).toEqual(batches.map(({ batch }) => batch));
+		await database.write({ lease: leaseOf(1) });
+		await database.close();
 		expect(reports).toEqual([]);
 	});
 
 	it("is not changed if a later version of the program made it", async () => {
 		await fill();
-		const database = new DatabaseSync(path);
-		database.exec("PRAGMA user_version = 99");
-		database.close();
+		const sqlite = new DatabaseSync(path);
+		sqlite.exec("PRAGMA user_version = 99");
+		sqlite.close();
 		const bytes = await readFile(path);
 		await expect(open()).rejects.toMatchObject({ code: "newer", message: expect.stringContaining("later version") });
 		expect(await readFile(path)).toEqual(bytes);
 		expect(reports).toEqual([]);
 	});
 
-	it("is recognised when a batch with a wrong bit is read, and moved aside at the next start", async () => {
+	it("is detected when a batch with a wrong bit is read, and moved aside at the next start", async () => {
 		const filled = await fill();
 		const { key, batches } = filled;
 		const bytes = await readFile(path);
@@ -223,14 +224,14 @@ describe("a damaged database", () => {
 		const at = bytes.indexOf(batches[20]!.batch.records[15]![2] as string);
 		bytes[at] = bytes[at] === 0x30 ? 0x31 : 0x30;
 		await writeFile(path, bytes);
-		const ledger = await open();
+		const database = await open();
 		expect(reports).toEqual([]);
 		const damage = { name: "StorageError", code: "damaged", message: expect.stringContaining(`batch 21 of ${key}`) };
-		await expect(ledger.records(() => undefined)).rejects.toMatchObject(damage);
-		expect(await batchesOf(ledger, key, 1, 20)).toHaveLength(20);
-		await expect(batchesOf(ledger, key, 15)).rejects.toMatchObject(damage);
-		await ledger.close();
-		await expectNew(filled, 20);
+		await expect(database.records(() => undefined)).rejects.toMatchObject(damage);
+		expect(await batchesOf(database, key, 1, 20)).toHaveLength(20);
+		await expect(batchesOf(database, key, 15)).rejects.toMatchObject(damage);
+		await database.close();
+		await expectReplaced(filled, 20);
 	});
 
 	it("never returns wrong data and never causes an unexpected error, whatever bytes change", async () => {
@@ -251,20 +252,20 @@ describe("a damaged database", () => {
 	});
 
 	async function read(key: string, batches: readonly HashedBatch[], hint: string): Promise<"good" | "moved" | "damaged"> {
-		let ledger: NodeDatabase | undefined;
+		let database: NodeDatabase | undefined;
 		try {
-			ledger = await open();
-			const { journals } = ledger.restored;
-			if ((await aside()).length > 0) {
-				const kept = journals[0]?.seq ?? 0;
-				expect(await batchesOf(ledger, key), hint).toEqual(batches.slice(0, kept).map(({ batch }) => batch));
+			database = await open();
+			const { journals } = database.restored;
+			if ((await filesMovedAside()).length > 0) {
+				const salvaged = journals[0]?.seq ?? 0;
+				expect(await batchesOf(database, key), hint).toEqual(batches.slice(0, salvaged).map(({ batch }) => batch));
 				return "moved";
 			}
 			expect(journals, hint).toMatchObject([{ key, seq: 40, hash: batches.at(-1)?.hash }]);
 			const exponents: number[] = [];
-			await ledger.records((chunk) => exponents.push(...chunk.rows.filter((_, at) => at % PACKED_NUMBERS === 1)));
+			await database.records((chunk) => exponents.push(...chunk.rows.filter((_, at) => at % PACKED_NUMBERS === 1)));
 			expect(exponents, hint).toEqual(batches.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent)));
-			const found = await batchesOf(ledger, key);
+			const found = await batchesOf(database, key);
 			expect(found, hint).toEqual(batches.map(({ batch }) => batch));
 			return "good";
 		} catch (error) {
@@ -273,7 +274,7 @@ describe("a damaged database", () => {
 			expect(existsSync(path), hint).toBe(true);
 			return "damaged";
 		} finally {
-			await ledger?.close();
+			await database?.close();
 		}
 	}
 });

@@ -22,7 +22,7 @@ describe("a node's identity", () => {
 	});
 	afterEach(() => rm(join(folder, ".."), { recursive: true }));
 
-	it("is created once, readable only for its owner, and stays the same", async () => {
+	it("is created once, readable only by its owner, and stays the same", async () => {
 		const first = open();
 		expect(first.publicKey).toMatch(/^[\w-]{43}$/);
 		expect((await stat(path)).mode & 0o777).toBe(0o600);
@@ -36,14 +36,14 @@ describe("a node's identity", () => {
 	});
 
 	it("is moved aside if two nodes used it, and replaced by a new one", async () => {
-		const spent = open();
+		const retired = open();
 		const bytes = await readFile(path);
 		const next = openIdentity({
 			folder,
-			whyRetired: (key) => (key === spent.publicKey ? "forked" : null),
+			whyRetired: (key) => (key === retired.publicKey ? "forked" : null),
 			onReport: (line) => reports.push(line),
 		});
-		expect(next.publicKey).not.toBe(spent.publicKey);
+		expect(next.publicKey).not.toBe(retired.publicKey);
 		expect(open().publicKey).toBe(next.publicKey);
 		const [aside] = (await readdir(folder)).filter((name) => name !== "identity.pem");
 		expect(await readFile(join(folder, aside!))).toEqual(bytes);
@@ -57,7 +57,7 @@ describe("a node's identity", () => {
 		expect(openssl.stdout.subarray(-32).toString("base64url")).toBe(publicKey);
 	});
 
-	it("is made unreadable for others again if they could read it, with a message", async () => {
+	it("is made unreadable to others again if they could read it, with a message", async () => {
 		const { publicKey } = open();
 		await chmod(path, 0o644);
 		expect(open().publicKey).toBe(publicKey);
@@ -90,8 +90,8 @@ describe("a node's identity", () => {
 	});
 
 	it("creates signatures that everybody can verify", async () => {
-		const { publicKey, ...own } = open();
-		const sign = (signed: string) => own.sign(signed);
+		const { publicKey, ...identity } = open();
+		const sign = (signed: string) => identity.sign(signed);
 		const text = 'a "text" with ü and \u{1f600}';
 		const sig = sign(text);
 		expect(sig).toMatch(/^[\w-]{86}$/);
@@ -103,21 +103,21 @@ describe("a node's identity", () => {
 	});
 
 	it("is verified strictly: malformed or differently encoded signatures are refused", async () => {
-		const { publicKey, ...own } = open();
-		const sign = (signed: string) => own.sign(signed);
+		const { publicKey, ...identity } = open();
+		const sign = (signed: string) => identity.sign(signed);
 		const sig = sign("text");
-		const last = (text: string, to: (code: number) => number) => {
+		const changeLastCharacter = (text: string, to: (code: number) => number) => {
 			const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 			return text.slice(0, -1) + (letters[to(letters.indexOf(text.at(-1) ?? ""))] ?? "");
 		};
 		// The lowest bits of the last character do not belong to the signature.
-		const spelledKey = last(publicKey, (code) => code ^ 1);
-		const spelledSig = last(sig, (code) => code ^ 1);
-		expect(Buffer.from(spelledKey, "base64url")).toEqual(Buffer.from(publicKey, "base64url"));
-		expect(Buffer.from(spelledSig, "base64url")).toEqual(Buffer.from(sig, "base64url"));
-		for (const key of [spelledKey, "", "A", `${publicKey}=`, "A".repeat(43), "_".repeat(42), "not base64!"])
+		const nonCanonicalKey = changeLastCharacter(publicKey, (code) => code ^ 1);
+		const nonCanonicalSig = changeLastCharacter(sig, (code) => code ^ 1);
+		expect(Buffer.from(nonCanonicalKey, "base64url")).toEqual(Buffer.from(publicKey, "base64url"));
+		expect(Buffer.from(nonCanonicalSig, "base64url")).toEqual(Buffer.from(sig, "base64url"));
+		for (const key of [nonCanonicalKey, "", "A", `${publicKey}=`, "A".repeat(43), "_".repeat(42), "not base64!"])
 			expect(await verifyText(key, "text", sig), key).toBe(false);
-		for (const other of [spelledSig, "", "A", `${sig}==`, "A".repeat(86), sig.slice(1)])
+		for (const other of [nonCanonicalSig, "", "A", `${sig}==`, "A".repeat(86), sig.slice(1)])
 			expect(await verifyText(publicKey, "text", other), other).toBe(false);
 	});
 });
@@ -125,8 +125,8 @@ describe("a node's identity", () => {
 describe("the hash of a text", () => {
 	it("is the SHA-256 of its UTF-8 bytes in base64url", () => {
 		// The example "abc" of FIPS 180-2, and the empty text.
-		const known = (hex: string) => Buffer.from(hex, "hex").toString("base64url");
-		expect(hashText("abc")).toBe(known("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"));
+		const toBase64url = (hex: string) => Buffer.from(hex, "hex").toString("base64url");
+		expect(hashText("abc")).toBe(toBase64url("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"));
 		expect(hashText("")).toBe("47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU");
 		expect(hashText("ü")).toBe(hashText(Buffer.from([0xc3, 0xbc]).toString("utf8")));
 	});

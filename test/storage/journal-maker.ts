@@ -1,4 +1,4 @@
-// Creates journals for tests, and reads them back. Their batches are chained and signed like real ones, and their results are derived from a seed.
+// Creates journals for tests, and reads them back. Their batches are chained and signed like real ones, and their residues are derived from the exponents.
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.ts";
 import type { Want } from "../../src/search/payloads.ts";
@@ -26,7 +26,7 @@ export class JournalMaker {
 		return { batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") }, hash: this.#hash };
 	}
 
-	/** Returns this number of batches, each with this number of residues, for ascending exponents. */
+	/** Returns the next `count` batches, each with `recordsEach` residues, for ascending exponents. */
 	batches(count: number, recordsEach = 3): HashedBatch[] {
 		return Array.from({ length: count }, () => {
 			const first = 1_000 * (this.#seq + 1);
@@ -35,13 +35,13 @@ export class JournalMaker {
 	}
 }
 
-/** Returns the batches of a journal from a number on. */
-export async function batchesOf(ledger: NodeDatabase, key: string, from = 1, count = 1_000): Promise<Batch[]> {
+/** Returns up to `count` batches of a journal, starting with number `from`. */
+export async function batchesOf(database: NodeDatabase, key: string, from = 1, count = 1_000): Promise<Batch[]> {
 	const found: Batch[] = [];
 	for (let wants: readonly Want[] = [[key, from, count]]; wants.length > 0;) {
-		const { batches, remaining: left } = await ledger.batches(wants);
+		const { batches, remaining } = await database.batches(wants);
 		found.push(...batches);
-		wants = left;
+		wants = remaining;
 	}
 	return found;
 }

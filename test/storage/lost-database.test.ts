@@ -13,43 +13,42 @@ import { JournalMaker } from "./journal-maker.ts";
 let folder = "";
 let path = "";
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "ledger-"));
+	folder = await mkdtemp(join(tmpdir(), "database-"));
 	path = join(folder, "ledger.sqlite");
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-/** Starts the node. Returns whether it has to ask its peers. during: what happens while it runs. */
-async function needsRecovery(during: (ledger: NodeDatabase) => Promise<void> = async () => {}): Promise<boolean> {
-	const ledger = await openNodeDatabase({ folder, onReport: () => {}, hasThread: isLong });
+/** Starts the node. Returns whether it has to ask its peers. `during` runs while the database is open. */
+async function needsRecovery(during: (database: NodeDatabase) => Promise<void> = async () => {}): Promise<boolean> {
+	const database = await openNodeDatabase({ folder, onReport: () => {}, hasThread: isLong });
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
-	await during(ledger);
-	await ledger.close();
-	return restoreCore(ledger.restored, publicKey).search!.needsRecovery;
+	await during(database);
+	await database.close();
+	return restoreCore(database.restored, publicKey).search!.needsRecovery;
 }
 
-it("a node that was stopped before its first batch signs one at its next start", async () => {
+it("a node that was stopped before its first batch need not ask its peers at its next start", async () => {
 	expect([await needsRecovery(), await needsRecovery(), await needsRecovery()]).toEqual([false, false, false]);
 });
 
 it.each([
 	["deleted", () => rm(path)],
-	["cut off", () => truncate(path, 100)],
+	["truncated", () => truncate(path, 100)],
 	["emptied", () => truncate(path, 0)],
 ])("a node whose database was %s asks first, at each start until it gets an answer", async (_how, lose) => {
 	await needsRecovery();
 	await lose();
-	// Batches of others say nothing about the node's own log.
-	const hearOfOthers = (ledger: NodeDatabase): Promise<void> => ledger.write({ batches: new JournalMaker().batches(2) });
-	expect(await needsRecovery(hearOfOthers)).toBe(true);
-	const answered = (ledger: NodeDatabase): Promise<void> => ledger.write({ isJournalRecovered: true }, { durable: false });
-	expect(await needsRecovery(answered)).toBe(true);
+	// Batches of others say nothing about the node's own journal.
+	const storeOthersBatches = (database: NodeDatabase): Promise<void> => database.write({ batches: new JournalMaker().batches(2) });
+	expect(await needsRecovery(storeOthersBatches)).toBe(true);
+	const markRecovered = (database: NodeDatabase): Promise<void> => database.write({ isJournalRecovered: true }, { durable: false });
+	expect(await needsRecovery(markRecovered)).toBe(true);
 	expect(await needsRecovery()).toBe(false);
 });
 
-it("a database with which an older version replaced a damaged one also makes the node ask", async () => {
+it("a node also asks if an older version has replaced its damaged database", async () => {
 	await needsRecovery();
-	const database = new DatabaseSync(`${path}.damaged-2026-11-02T101112.131Z`);
-	database.close();
+	new DatabaseSync(`${path}.damaged-2026-11-02T101112.131Z`).close();
 	expect(await needsRecovery()).toBe(true);
 });
 

@@ -14,16 +14,16 @@ import { JournalMaker, leaseOf, batchesOf, residue } from "./journal-maker.ts";
 let hasThread = true;
 const open = (folder: string): Promise<NodeDatabase> =>
 	openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread });
-const reopen = async (ledger: NodeDatabase, folder: string): Promise<NodeDatabase> => {
-	await ledger.close();
+const reopen = async (database: NodeDatabase, folder: string): Promise<NodeDatabase> => {
+	await database.close();
 	return open(folder);
 };
 
 /** The results in the batches, with the index of their journal. */
-async function allRecords(ledger: NodeDatabase): Promise<(readonly (string | number)[])[]> {
+async function allRecords(database: NodeDatabase): Promise<(readonly (string | number)[])[]> {
 	const found: (readonly (string | number)[])[] = [];
 	const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, "0");
-	await ledger.records(({ rows }) => {
+	await database.records(({ rows }) => {
 		for (let at = 0; at < rows.length; at += PACKED_NUMBERS) {
 			const [key, exponent, kind, high, low, shift] = rows.subarray(at) as unknown as [number, number, number, number, number, number];
 			found.push([key, exponent, ["factor", "LL", "PRP"][kind] ?? "unknown", `${hex(high)}${hex(low)}`, shift]);
@@ -38,20 +38,20 @@ const bytesOf = (batches: readonly HashedBatch[]): number =>
 
 describe.each([true, false])("the node database, in a separate thread: %s", (isThread) => {
 	let folder = "";
-	let ledger: NodeDatabase;
+	let database: NodeDatabase;
 
 	beforeEach(async () => {
 		hasThread = isThread;
-		folder = join(await mkdtemp(join(tmpdir(), "ledger-")), "made", "by it");
-		ledger = await open(folder);
+		folder = join(await mkdtemp(join(tmpdir(), "database-")), "made", "by it");
+		database = await open(folder);
 	});
 	afterEach(async () => {
-		await ledger.close();
+		await database.close();
 		await rm(join(folder, "..", ".."), { recursive: true });
 	});
 
 	it("is empty at first", async () => {
-		expect(ledger.restored).toEqual({
+		expect(database.restored).toEqual({
 			journals: [],
 			lease: null,
 			primes: [],
@@ -62,22 +62,22 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			lostKey: "",
 			givenUpKey: "",
 		});
-		expect(await allRecords(ledger)).toEqual([]);
+		expect(await allRecords(database)).toEqual([]);
 	});
 
 	it("returns the finders of primes with the results, also for batches that contain nothing else", async () => {
 		const keys = ["k".repeat(43), "l".repeat(43)];
-		await ledger.write({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
-		ledger = await reopen(ledger, folder);
+		await database.write({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
+		database = await reopen(database, folder);
 		const found: unknown[] = [];
-		await ledger.records(({ finders }) => found.push(...finders));
+		await database.records(({ finders }) => found.push(...finders));
 		expect(found).toEqual([{ exponent: 31, keys, key: 0 }]);
 	});
 
 	it("returns everything that was stored", async () => {
 		const maker = new JournalMaker();
 		const batches = maker.batches(3);
-		const twice = [1, 2].map((time) => ({ ...batches[0]!.batch, time })) as never;
+		const conflicting = [1, 2].map((time) => ({ ...batches[0]!.batch, time })) as never;
 		const lease = { number: 3, cells: [31, 61], until: 1_800_000_000.5, from: 2 };
 		const primes = [
 			{ exponent: 31, finder: 5002, message: { msg_type: "PRIME", data: 31 }, isTested: true },
@@ -88,122 +88,122 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			{ address: "127.0.0.1:5003", id: 5003 },
 		];
 		const values = { lease, primes, peers, standing: { known: ["a"], wrong: ["b"] }, unwritten: [residue(31)], givenUpKey: "c" };
-		const forks = [{ key: maker.key, batches: twice }];
-		await ledger.write({ batches, forks, ...values });
-		ledger = await reopen(ledger, folder);
+		const forks = [{ key: maker.key, batches: conflicting }];
+		await database.write({ batches, forks, ...values });
+		database = await reopen(database, folder);
 		const [, , last] = batches;
-		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(twice));
-		expect(ledger.restored).toEqual({
+		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(conflicting));
+		expect(database.restored).toEqual({
 			journals: [{ key: maker.key, seq: 3, hash: last?.hash, bytes }],
 			forks,
 			lostKey: "",
 			...values,
 		});
-		expect(await batchesOf(ledger, maker.key)).toEqual(batches.map(({ batch }) => batch));
+		expect(await batchesOf(database, maker.key)).toEqual(batches.map(({ batch }) => batch));
 	});
 
 	it("leaves alone what a change does not mention, and replaces older values", async () => {
 		const first = { exponent: 31, finder: 5002, message: null, isTested: true };
 		const unwritten = [residue(31)];
-		await ledger.write({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
-		await ledger.write({});
-		await ledger.write({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
-		ledger = await reopen(ledger, folder);
+		await database.write({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
+		await database.write({});
+		await database.write({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
+		database = await reopen(database, folder);
 		const changed = { lease: leaseOf(1), primes: [{ finder: 5001 }], peers: [{ address: "a:1" }], unwritten, givenUpKey: "" };
-		expect(ledger.restored).toMatchObject(changed);
-		await ledger.write({ lease: leaseOf(2), peers: [], unwritten: [] });
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
+		expect(database.restored).toMatchObject(changed);
+		await database.write({ lease: leaseOf(2), peers: [], unwritten: [] });
+		database = await reopen(database, folder);
+		expect(database.restored).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
 	});
 
 	it("performs all calls in order", async () => {
 		const maker = new JournalMaker();
 		const resolved: number[] = [];
-		const keeps = maker.batches(50).map(async (batch, at) => {
-			await ledger.write({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
+		const writes = maker.batches(50).map(async (batch, at) => {
+			await database.write({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
 			resolved.push(at);
 		});
 		// This is the last call, so it resolves after all others.
-		expect(await batchesOf(ledger, maker.key)).toHaveLength(50);
-		await Promise.all(keeps);
+		expect(await batchesOf(database, maker.key)).toHaveLength(50);
+		await Promise.all(writes);
 		expect(resolved).toEqual(Array.from({ length: 50 }, (_, at) => at));
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored.lease).toEqual(leaseOf(49));
+		database = await reopen(database, folder);
+		expect(database.restored.lease).toEqual(leaseOf(49));
 	});
 
 	it("accepts a batch that it has already, and keeps the first of two batches with the same number", async () => {
 		const maker = new JournalMaker();
 		const [first, second] = maker.batches(2);
-		await ledger.write({ batches: [first!, second!] });
+		await database.write({ batches: [first!, second!] });
 		const other = { ...first!, batch: { ...first!.batch, time: 1 } };
-		await ledger.write({ batches: [other, first!, second!] });
-		expect(await batchesOf(ledger, maker.key)).toEqual([first!.batch, second!.batch]);
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
+		await database.write({ batches: [other, first!, second!] });
+		expect(await batchesOf(database, maker.key)).toEqual([first!.batch, second!.batch]);
+		database = await reopen(database, folder);
+		expect(database.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
 	});
 
-	it("refuses a change with a batch whose predecessor is missing, and nothing else", async () => {
+	it("refuses a change with a batch whose predecessor is missing, but accepts the other changes", async () => {
 		const maker = new JournalMaker();
 		const [first, second, third] = maker.batches(3);
-		const keeps = [
-			ledger.write({ batches: [first!] }),
-			ledger.write({ batches: [third!], lease: leaseOf(1) }),
-			ledger.write({ givenUpKey: "kept" }),
+		const writes = [
+			database.write({ batches: [first!] }),
+			database.write({ batches: [third!], lease: leaseOf(1) }),
+			database.write({ givenUpKey: "kept" }),
 		];
-		const outcomes = await Promise.allSettled(keeps);
+		const outcomes = await Promise.allSettled(writes);
 		expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
 		expect(outcomes[1]).toMatchObject({ reason: { name: "StorageError", code: "gap" } });
-		await ledger.write({ batches: [second!, third!] });
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
-		expect(ledger.restored.givenUpKey).toBe("kept");
+		await database.write({ batches: [second!, third!] });
+		database = await reopen(database, folder);
+		expect(database.restored).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
+		expect(database.restored.givenUpKey).toBe("kept");
 	});
 
 	it("returns the wanted batches in parts that fit into a message, each once and in order", async () => {
 		const makers = [1, 500, 300].map((recordsEach) => ({ maker: new JournalMaker(), recordsEach }));
 		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
-		await ledger.write({ batches });
+		await database.write({ batches });
 		const sigs: string[] = [];
-		for (let left: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]); left.length > 0;) {
-			const answer = await ledger.batches(left);
+		for (let remaining: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]); remaining.length > 0;) {
+			const answer = await database.batches(remaining);
 			expect(answer.batches.length).toBeGreaterThan(0);
 			expect(JSON.stringify(answer.batches).length).toBeLessThan(DEFAULT_LIMITS.lineLimitBytes);
 			expect(answer.bytes).toBe(answer.batches.reduce((sum, batch) => sum + Buffer.byteLength(batchText(batch)), 0));
 			sigs.push(...answer.batches.map(({ sig }) => sig));
-			({ remaining: left } = answer);
+			({ remaining } = answer);
 		}
 		expect(sigs).toEqual(batches.map(({ batch }) => batch.sig));
 		const { key } = makers[0]!.maker;
-		expect((await batchesOf(ledger, key, 6)).map(({ seq }) => seq)).toEqual([6, 7, 8]);
-		expect(await batchesOf(ledger, key, 9)).toEqual([]);
-		expect(await batchesOf(ledger, new JournalMaker().key)).toEqual([]);
+		expect((await batchesOf(database, key, 6)).map(({ seq }) => seq)).toEqual([6, 7, 8]);
+		expect(await batchesOf(database, key, 9)).toEqual([]);
+		expect(await batchesOf(database, new JournalMaker().key)).toEqual([]);
 	});
 
 	it("streams the results that existed when it was opened, each once and with its journal", async () => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
 		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
-		await ledger.write({ batches: batches.flat() });
+		await database.write({ batches: batches.flat() });
 		const special: WireRecord[] = [
 			[67, "F", "193707721"],
 			[89, "X", "a kind of later days"],
 			[279_999_999, "R", "FFFFFFFFFFFFFFFF", 279_999_998],
 			[89, "L", "0000000000000000", 7],
 		];
-		await ledger.write({ batches: [makers[1]!.batch(special)] });
-		ledger = await reopen(ledger, folder);
-		await ledger.write({ batches: makers[0]!.batches(5) });
-		const found = await allRecords(ledger);
+		await database.write({ batches: [makers[1]!.batch(special)] });
+		database = await reopen(database, folder);
+		await database.write({ batches: makers[0]!.batches(5) });
+		const found = await allRecords(database);
 		expect(found).toHaveLength(7 * (400 + 401 + 402) + 3);
-		const keyOf = (place: number) => ledger.restored.journals[place]?.key;
+		const keyOf = (index: number) => database.restored.journals[index]?.key;
 		for (const [at, maker] of makers.entries()) {
-			const exponents = found.filter(([place]) => keyOf(place as number) === maker.key).map(([, exponent]) => exponent);
+			const exponents = found.filter(([index]) => keyOf(index as number) === maker.key).map(([, exponent]) => exponent);
 			const made = batches[at]!.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent));
 			expect(exponents.slice(0, made.length)).toEqual(made);
 		}
-		const place = ledger.restored.journals.findIndex(({ key }) => key === makers[1]!.key);
-		expect(found).toContainEqual([place, 67, "factor", "0000000000000000", 0]);
-		expect(found).toContainEqual([place, 279_999_999, "PRP", "FFFFFFFFFFFFFFFF", 279_999_998]);
-		expect(found).toContainEqual([place, 89, "LL", "0000000000000000", 7]);
+		const index = database.restored.journals.findIndex(({ key }) => key === makers[1]!.key);
+		expect(found).toContainEqual([index, 67, "factor", "0000000000000000", 0]);
+		expect(found).toContainEqual([index, 279_999_999, "PRP", "FFFFFFFFFFFFFFFF", 279_999_998]);
+		expect(found).toContainEqual([index, 89, "LL", "0000000000000000", 7]);
 		const [exponent, , res64, shift] = residue(7_001);
 		expect(found).toContainEqual([0, exponent, "LL", res64, shift]);
 	});
@@ -212,28 +212,28 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const batches = one.batches(3);
 		const fork = { key: one.key, batches: [batches[0]!.batch, batches[0]!.batch] } as const;
-		await ledger.write({ batches: [...batches, ...other.batches(2)], forks: [fork] });
+		await database.write({ batches: [...batches, ...other.batches(2)], forks: [fork] });
 		// The batches are deleted, but the evidence against the key stays.
-		await ledger.write({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored.journals.map(({ key }) => key)).toEqual([other.key]);
-		expect(ledger.restored.forks).toEqual([fork]);
-		await ledger.write({ dropKeys: [one.key] });
-		await ledger.write({ batches: batches.slice(0, 1) });
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored.forks).toEqual([]);
-		expect(ledger.restored.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
-		expect(await batchesOf(ledger, one.key)).toEqual([batches[0]!.batch]);
+		await database.write({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
+		database = await reopen(database, folder);
+		expect(database.restored.journals.map(({ key }) => key)).toEqual([other.key]);
+		expect(database.restored.forks).toEqual([fork]);
+		await database.write({ dropKeys: [one.key] });
+		await database.write({ batches: batches.slice(0, 1) });
+		database = await reopen(database, folder);
+		expect(database.restored.forks).toEqual([]);
+		expect(database.restored.journals.find(({ key }) => key === one.key)?.bytes).toBe(bytesOf(batches.slice(0, 1)));
+		expect(await batchesOf(database, one.key)).toEqual([batches[0]!.batch]);
 	});
 
 	it("can be closed repeatedly, completes earlier calls, and refuses later ones", async () => {
 		const maker = new JournalMaker();
-		const kept = ledger.write({ batches: maker.batches(5) }, { durable: false });
-		await Promise.all([ledger.close(), ledger.close()]);
-		await ledger.close();
-		await kept;
-		await expect(ledger.write({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "StorageError", message: "the database is closed" });
-		ledger = await reopen(ledger, folder);
-		expect(ledger.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
+		const writing = database.write({ batches: maker.batches(5) }, { durable: false });
+		await Promise.all([database.close(), database.close()]);
+		await database.close();
+		await writing;
+		await expect(database.write({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "StorageError", message: "the database is closed" });
+		database = await reopen(database, folder);
+		expect(database.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
 	});
 });

@@ -11,17 +11,17 @@ import { JournalMaker, residue } from "./journal-maker.ts";
 
 describe("a reader of a node database", () => {
 	let folder = "";
-	let ledger: NodeDatabase | undefined;
+	let database: NodeDatabase | undefined;
 
 	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "ledger-"));
+		folder = await mkdtemp(join(tmpdir(), "database-"));
 	});
 	afterEach(async () => {
-		await ledger?.close();
+		await database?.close();
 		await rm(folder, { recursive: true });
 	});
 	const open = async (): Promise<NodeDatabase> =>
-		(ledger = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
+		(database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
 
 	it("streams all batches while a daemon writes, including new ones", async () => {
 		const writer = await open();
@@ -63,9 +63,9 @@ describe("a reader of a node database", () => {
 		await writeFile(path, good.fill(0x55, 0, 100));
 		expect(() => new DatabaseReader(folder)).toThrow(expect.objectContaining({ name: "StorageError", code: "damaged" }));
 		await rm(path);
-		const database = new DatabaseSync(path);
-		database.exec("PRAGMA user_version = 99");
-		database.close();
+		const sqlite = new DatabaseSync(path);
+		sqlite.exec("PRAGMA user_version = 99");
+		sqlite.close();
 		expect(() => new DatabaseReader(folder)).toThrow(expect.objectContaining({ code: "newer" }));
 	});
 });

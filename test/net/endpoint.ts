@@ -9,7 +9,7 @@ import type { NetworkKey } from "../../src/net/network-key.ts";
 import type { LinkInfo } from "../../src/common/connection.ts";
 import { Transport } from "../../src/net/transport.ts";
 
-export class Station {
+export class Endpoint {
 	readonly transport: Transport;
 	readonly opened: LinkInfo[] = [];
 	readonly lines: { link: number; line: string }[] = [];
@@ -17,7 +17,7 @@ export class Station {
 	readonly closed: { link: number; reason: string }[] = [];
 	readonly dialsFailed: { address: string; reason: string }[] = [];
 	readonly refused: { host: string; reason: string }[] = [];
-	/** Called for each line besides recording it. */
+	/** Called for each line, before it is recorded. */
 	onLine: (link: number, line: string) => void = () => {};
 	onFault: (link: number, code: string) => void = () => {};
 	onOpened: (info: LinkInfo) => void = () => {};
@@ -34,30 +34,30 @@ export class Station {
 					this.onOpened(info);
 					this.#wake();
 				},
-				dialFailed: (address, reason) => this.#note(this.dialsFailed, { address, reason }),
+				dialFailed: (address, reason) => this.#record(this.dialsFailed, { address, reason }),
 				line: (link, line) => {
 					this.onLine(link, line);
-					this.#note(this.lines, { link, line });
+					this.#record(this.lines, { link, line });
 				},
 				fault: (link, code) => {
 					this.onFault(link, code);
-					this.#note(this.faults, { link, code });
+					this.#record(this.faults, { link, code });
 				},
-				closed: (link, reason) => this.#note(this.closed, { link, reason }),
-				refused: (host, reason) => this.#note(this.refused, { host, reason }),
+				closed: (link, reason) => this.#record(this.closed, { link, reason }),
+				refused: (host, reason) => this.#record(this.refused, { host, reason }),
 			},
 		);
 	}
 
-	static async listening(limits: Partial<TransportLimits> = {}, networkKey?: NetworkKey): Promise<Station> {
-		const station = new Station(limits, networkKey);
-		const { port } = await station.transport.listen();
-		station.port = port;
-		station.address = `127.0.0.1:${port}`;
-		return station;
+	static async listening(limits: Partial<TransportLimits> = {}, networkKey?: NetworkKey): Promise<Endpoint> {
+		const endpoint = new Endpoint(limits, networkKey);
+		const { port } = await endpoint.transport.listen();
+		endpoint.port = port;
+		endpoint.address = `127.0.0.1:${port}`;
+		return endpoint;
 	}
 
-	/** Connects a stream in memory, as if it came from this host. What is pushed into it is received. read: called when the transport can take more. */
+	/** Connects an in-memory stream as if it came from `host`. The transport receives what is pushed into it, and calls `read` when it can take more. */
 	connected(host = "127.0.0.1", read: (stream: Duplex) => void = () => {}): Duplex {
 		const stream: Duplex = new Duplex({
 			allowHalfOpen: false,
@@ -77,7 +77,7 @@ export class Station {
 		while (!condition()) await new Promise<void>((resolve) => this.#waiting.push(resolve));
 	}
 
-	#note<T>(list: T[], item: T): void {
+	#record<T>(list: T[], item: T): void {
 		list.push(item);
 		this.#wake();
 	}
@@ -89,7 +89,7 @@ export class Station {
 	}
 }
 
-/** A connected socket that ignores its errors, and reads nothing until a test makes it. */
+/** A connected socket that ignores its errors, and reads nothing until a test resumes it. */
 export async function plainSocket(port: number, localAddress = "127.0.0.1"): Promise<Socket> {
 	const socket = connect({ host: "127.0.0.1", port, localAddress });
 	socket.on("error", () => {});
@@ -100,7 +100,7 @@ export async function plainSocket(port: number, localAddress = "127.0.0.1"): Pro
 /** The simplest peer: a socket and the package ndjson. */
 export class PlainPeer {
 	readonly socket: Socket;
-	readonly heard: unknown[] = [];
+	readonly received: unknown[] = [];
 	readonly #writer = stringify();
 	#waiting: (() => void)[] = [];
 
@@ -108,7 +108,7 @@ export class PlainPeer {
 		this.socket = socket;
 		this.#writer.pipe(socket);
 		socket.pipe(parse()).on("data", (message: unknown) => {
-			this.heard.push(message);
+			this.received.push(message);
 			for (const resolve of this.#waiting.splice(0)) resolve();
 		});
 	}
@@ -117,7 +117,7 @@ export class PlainPeer {
 		return new PlainPeer(await plainSocket(port));
 	}
 
-	say(message: object): void {
+	send(message: object): void {
 		this.#writer.write(message);
 	}
 
@@ -126,39 +126,39 @@ export class PlainPeer {
 	}
 }
 
-/** Resolves when the other end has closed the connection, in order or not. */
+/** Resolves when the other end has closed the connection, cleanly or not. */
 export function ended(socket: Socket): Promise<void> {
 	if (socket.closed) return Promise.resolve();
 	return new Promise((resolve) => socket.once("close", () => resolve()));
 }
 
-/** Opens stations for a test, stops them after it, and checks that they leave nothing behind. */
-export class Stations {
-	readonly #stations: Station[] = [];
+/** Opens endpoints for a test, stops them after it, and checks that they leave nothing behind. */
+export class Endpoints {
+	readonly #endpoints: Endpoint[] = [];
 	#before: string[] = [];
 
 	async begin(): Promise<void> {
 		this.#before = await activeResources();
 	}
 
-	async listening(limits: Partial<TransportLimits> = {}, networkKey?: NetworkKey): Promise<Station> {
-		const station = await Station.listening(limits, networkKey);
-		this.#stations.push(station);
-		return station;
+	async listening(limits: Partial<TransportLimits> = {}, networkKey?: NetworkKey): Promise<Endpoint> {
+		const endpoint = await Endpoint.listening(limits, networkKey);
+		this.#endpoints.push(endpoint);
+		return endpoint;
 	}
 
 	async end(): Promise<void> {
-		for (const station of this.#stations.splice(0)) {
-			await station.transport.stop();
-			expect(new Set(station.closed.map(({ link }) => link))).toEqual(new Set(station.opened.map(({ link }) => link)));
-			expect(station.closed.length).toBe(station.opened.length);
-			expect(station.transport.stats()).toMatchObject({ links: 0, queuedBytes: 0 });
+		for (const endpoint of this.#endpoints.splice(0)) {
+			await endpoint.transport.stop();
+			expect(new Set(endpoint.closed.map(({ link }) => link))).toEqual(new Set(endpoint.opened.map(({ link }) => link)));
+			expect(endpoint.closed.length).toBe(endpoint.opened.length);
+			expect(endpoint.transport.stats()).toMatchObject({ links: 0, queuedBytes: 0 });
 		}
 		await expect.poll(activeResources).toEqual(this.#before);
 	}
 }
 
-/** The open sockets and servers of this process. Timers are not included, because the test runner has some as well; leftovers.ts checks those. */
+/** The open sockets and servers of this process. Timers are not included, because the test runner has some as well; leak-check.ts checks those. */
 async function activeResources(): Promise<string[]> {
 	// libuv frees a closed handle at the end of an iteration of the event loop.
 	for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
