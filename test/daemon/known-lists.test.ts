@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import type { Input } from "../../src/node/events.ts";
 import { KnownLists } from "../../src/daemon/known-lists.ts";
 import type { Fact } from "../../src/gimps/known/list-parser.ts";
@@ -80,13 +80,13 @@ it("gives each factor to the search once, except for exponents with a result, an
 	const first = openLists("A", (exponent) => exponent === 20_021);
 	await first.lists.read();
 	void first.lists.watch();
-	await vi.waitFor(() => expect(first.published).toEqual([20_029]));
-	await vi.waitFor(() => expect(new KnownStore(dataDir).lastImportPublishedBy("A")).toBe(1));
+	await expect.poll(() => first.published).toEqual([20_029]);
+	await expect.poll(() => new KnownStore(dataDir).lastImportPublishedBy("A")).toBe(1);
 	first.lists.stop();
 	await importList(FACTORED);
 	const second = openLists("A");
 	void second.lists.watch();
-	await vi.waitFor(() => expect(second.published).toEqual([20_051]));
+	await expect.poll(() => second.published).toEqual([20_051]);
 });
 
 it("never gives a false factor to the search, even if the file is damaged", async () => {
@@ -96,5 +96,5 @@ it("never gives a false factor to the search, even if the file is damaged", asyn
 	database.close();
 	const { lists, published } = openLists("A");
 	void lists.watch();
-	await vi.waitFor(() => expect(published).toEqual([20_021, 20_051]));
+	await expect.poll(() => published).toEqual([20_021, 20_051]);
 });

@@ -37,6 +37,8 @@ beforeEach(async () => {
 	};
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 	vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+	// Real processor time, such as that of a garbage collection, would lengthen the virtual pauses.
+	vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
 });
 afterEach(async () => {
 	vi.useRealTimers();

@@ -1,13 +1,16 @@
 // Private networks: only nodes with the network key can connect, and nobody else can read or change their messages.
 import { randomBytes } from "node:crypto";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { formatNetworkKey, parseNetworkKey } from "../../src/net/network-key.ts";
 import { ended, plainSocket, Endpoints } from "./endpoint.ts";
 
 const endpoints = new Endpoints();
 beforeEach(() => endpoints.begin());
-afterEach(() => endpoints.end());
+afterEach(() => {
+	vi.useRealTimers();
+	return endpoints.end();
+});
 
 const KEY = randomBytes(32);
 const SECRET = '{"secret":"forty-four thousand four hundred and ninety-seven"}';
@@ -144,14 +147,15 @@ test("a peer that stops during the handshake is not reported as having another k
 });
 
 test("a connection that is silent during the handshake is closed soon, or earlier if others need its slot", async () => {
+	// With real timers, the first connections could time out on a busy machine before the others arrive.
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 	const one = await endpoints.listening({ silentLinkLimit: 3, dialTimeoutMs: 200 }, KEY);
 	const silent = [await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port)];
 	const two = await endpoints.listening({}, KEY);
-	// If this process was suspended, the peer looked silent as well, and connects again.
-	for (let dials = 1; two.opened.length === 0; dials++) {
-		two.transport.dial(one.address);
-		await two.until(() => two.opened.length === 1 || two.dialsFailed.length === dials);
-	}
+	two.transport.dial(one.address);
+	await two.until(() => two.opened.length === 1);
+	await one.until(() => one.opened.length === 1);
+	vi.advanceTimersByTime(200);
 	await Promise.all(silent.map(ended));
 	await one.until(() => one.refused.length >= 4);
 	expect(new Set(one.refused.map(({ reason }) => reason))).toEqual(new Set(["silent while others wait", "timeout"]));

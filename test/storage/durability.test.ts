@@ -54,7 +54,8 @@ describe("a database under failures", () => {
 		const acknowledged: string[] = [];
 		for (let kill = 0; kill < KILLS; kill++) {
 			child = new Child("endless-writer.ts", [folder]);
-			await child.line("stored");
+			// This line follows the first two acknowledged batches.
+			await child.line("lease");
 			await sleep(random() * MAX_KILL_DELAY_MS);
 			await child.kill();
 			acknowledged.push(...child.lines.filter((line) => line.startsWith("stored ")));
