@@ -42,8 +42,8 @@ describe.each(pages)("%s", (page) => {
 	it("names files, folders and scripts that exist", () => {
 		const paths = [...text.matchAll(/`((?:src|test|bin|docs)\/[\w./-]+)`/g)].map(([, path = ""]) => path);
 		// KIND.ts stands for a name that the reader chooses.
-		const isGone = (path: string): boolean => !/[A-Z]{3}/.test(path) && !existsSync(join(root, path));
-		expect(paths.filter(isGone)).toEqual([]);
+		const isMissing = (path: string): boolean => !/[A-Z]{3}/.test(path) && !existsSync(join(root, path));
+		expect(paths.filter(isMissing)).toEqual([]);
 		const named = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, script = ""]) => script);
 		expect(named.filter((script) => !(script in scripts))).toEqual([]);
 	});
@@ -53,11 +53,11 @@ it("docs/LOGS.md explains each text of the log under its level, and no others", 
 	const sections = textOf("docs/LOGS.md")
 		.split(/^## (?=error|warn|info|debug)/m)
 		.slice(1);
-	const told = sections.flatMap((section) => {
+	const documented = sections.flatMap((section) => {
 		const rows = [...section.matchAll(/^\| (`[^|]*`) \|/gm)].flatMap(([, texts = ""]) => [...texts.matchAll(/`([^`]+)`/g)]);
 		return rows.map(([, text = ""]) => `${section.split(":")[0]}: ${text}`);
 	});
-	expect(told.toSorted()).toEqual(
+	expect(documented.toSorted()).toEqual(
 		Object.values(LOG_LINES)
 			.map(({ level, text }) => `${level}: ${text}`)
 			.toSorted(),
@@ -66,11 +66,13 @@ it("docs/LOGS.md explains each text of the log under its level, and no others", 
 
 it("the pages for users name options that exist", async () => {
 	const known = new Set(Object.values((await surface()).words).flat());
-	const told = ["README.md", "docs/COMMANDS.md", "docs/GIMPS.md", "docs/LOGS.md", "docs/RUNNING.md", "docs/SEARCH.md"].flatMap((page) => {
-		// In a sentence the code starts with the option; in a block the option follows the name of the program.
-		const code = [...textOf(page).matchAll(/`(--[^`\n]+)`|^gimps-node (.*?)(?: {2,}|$)/gm)];
-		return code.flatMap(([, alone = "", line = ""]) => [...`${alone} ${line}`.matchAll(/--[a-z][a-z-]+/g)].map(([option]) => option));
-	});
-	expect(told.length).toBeGreaterThan(50);
-	expect(told.filter((option) => !known.has(option))).toEqual([]);
+	const documented = ["README.md", "docs/COMMANDS.md", "docs/GIMPS.md", "docs/LOGS.md", "docs/RUNNING.md", "docs/SEARCH.md"].flatMap(
+		(page) => {
+			// In a sentence the code starts with the option; in a block the option follows the name of the program.
+			const code = [...textOf(page).matchAll(/`(--[^`\n]+)`|^gimps-node (.*?)(?: {2,}|$)/gm)];
+			return code.flatMap(([, inline = "", line = ""]) => [...`${inline} ${line}`.matchAll(/--[a-z][a-z-]+/g)].map(([option]) => option));
+		},
+	);
+	expect(documented.length).toBeGreaterThan(50);
+	expect(documented.filter((option) => !known.has(option))).toEqual([]);
 });

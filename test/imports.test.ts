@@ -39,7 +39,7 @@ const imports = files.flatMap(importsOf);
  * The folders from which each folder may import, besides itself. Protocol and net do not import from each other, nor from the engine: `daemon` and the
  * folders above it connect them. Folders that are not listed may import from all others.
  */
-const MAY_USE: Readonly<Record<string, readonly string[]>> = {
+const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: [],
 	platform: ["common", "node:"],
 	search: ["common"],
@@ -55,8 +55,8 @@ const MAY_USE: Readonly<Record<string, readonly string[]>> = {
 };
 const PURE = ["common", "search", "protocol", "node", "python", "simulation"];
 
-/** Constants that options take their defaults from. */
-const isLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");
+/** Any folder may import a limits.ts, because options take their defaults from these constants. */
+const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");
 
 describe("each folder uses only those below it", () => {
 	it("finds the imports", () => {
@@ -64,10 +64,10 @@ describe("each folder uses only those below it", () => {
 		expect(imports).toContainEqual({ file: "protocol/node.ts", target: "protocol/base/node.ts", isTypeOnly: false });
 	});
 
-	it.each(Object.keys(MAY_USE))("%s", (folder) => {
-		const allowed = [folder, ...MAY_USE[folder]!];
+	it.each(Object.keys(ALLOWED_IMPORTS))("%s", (folder) => {
+		const allowed = [folder, ...ALLOWED_IMPORTS[folder]!];
 		const found = imports.filter(({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)));
-		expect(found.filter((one) => !isLimits(one))).toEqual([]);
+		expect(found.filter((one) => !importsLimits(one))).toEqual([]);
 	});
 });
 
@@ -107,7 +107,7 @@ describe("the engine", () => {
 });
 
 describe("the build", () => {
-	it("has a bundle for each file that is started or loaded by its address", () => {
+	it("has a bundle for each file that is started or loaded by its URL", () => {
 		const bundles = readFileSync(join(src, "../bin/bundle.js"), "utf8");
 		const loaded = files.filter((file) => read(file).includes(": string = import.meta.url;"));
 		const started = files.flatMap(startedBy);

@@ -23,17 +23,17 @@ function copyOf(...folders: readonly string[]): string {
 
 describe("tests that an earlier version started", () => {
 	const options = { factorFirst: false } as const;
-	const said: string[] = [];
+	const logged: string[] = [];
 	let dataDir = "";
 	let engine: Engine;
 
 	beforeAll(async () => {
 		dataDir = copyOf("2fa68cd/data", "c70e0f1/data", "38ed27a/data", "145f3b7/data");
-		engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, onLog: (line) => said.push(line) });
+		engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, onLog: (line) => logged.push(line) });
 	});
 	afterAll(async () => {
 		await engine.close();
-		expect(said).toEqual([]);
+		expect(logged).toEqual([]);
 	});
 
 	it("continue as Lucas-Lehmer tests", async () => {
@@ -44,14 +44,14 @@ describe("tests that an earlier version started", () => {
 		const proof = { power: 4, file: join(dataDir, "made.proof") };
 		const result = await engine.test(44_501, { ...options, kind: "PRP", proof });
 		expect(result).toMatchObject({ kind: "PRP", res64: "B9FA0F7B6B06B4BB", shift: 26_889, proof: { power: 1 } });
-		expect(said.splice(0)).toEqual(["M44501: some residues are missing: a proof of power 1"]);
+		expect(logged.splice(0)).toEqual(["M44501: some residues are missing: a proof of power 1"]);
 	});
 
 	it("continue as PRP tests, with the residues that were stored for a proof", async () => {
 		const proof = { power: 2, file: join(dataDir, "made.proof") };
 		const result = await engine.test(30_011, { ...options, kind: "PRP", proof });
-		const made = { power: 2, md5: "4927e23016a49d5e9cac98bf1c117d4e" };
-		expect(result).toMatchObject({ kind: "PRP", res64: "065219DFEAF9CA8F", shift: 4_916, proof: made });
+		const expectedProof = { power: 2, md5: "4927e23016a49d5e9cac98bf1c117d4e" };
+		expect(result).toMatchObject({ kind: "PRP", res64: "065219DFEAF9CA8F", shift: 4_916, proof: expectedProof });
 	});
 
 	it("continue in both stages of P-1", async () => {
@@ -82,21 +82,21 @@ describe("databases of earlier versions", () => {
 		["38ed27a", 195, 2, "1NPZ1ouPGHBA8pHMmNr-Fg7DmZfS8--l0rfhf7jspfo"],
 		["c890faa", 149, 1, "NNTAqwBb22HsHAeSsNYj-BbhBxuKWg81s0pGEywtymw"],
 		["145f3b7", 587, 6, "nxMGKdBsoCACbPYZRjGon3F1fJaQRQe2IlNORXldBVk"],
-	])("of %s are read completely", (commit, records, own, key) => {
+	])("of %s are read completely", (commit, records, ownBatches, key) => {
 		const folder = join(copyOf(`${commit}/data`), "node-24060");
 		const reader = new DatabaseReader(folder);
-		const pages = [...reader.batches()];
+		const batches = [...reader.batches()];
 		reader.close();
-		expect(pages.flatMap(recordsOf)).toHaveLength(records);
-		expect(pages.filter((page) => page.key === key)).toHaveLength(own);
+		expect(batches.flatMap(recordsOf)).toHaveLength(records);
+		expect(batches.filter((batch) => batch.key === key)).toHaveLength(ownBatches);
 		expect(readPublicKey(folder)).toBe(key);
 	});
 });
 
 describe("nodes of earlier versions", () => {
-	async function settle(folder: string, range: readonly [from: number, to: number], more: readonly string[] = []) {
-		const where = ["--data-dir", folder, "--id", "24060", "--port", `${await freePorts()}`, "--workers", "1", "--nice", "0"];
-		const node = bed.run(["run", ...where, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...more]);
+	async function searchRange(folder: string, range: readonly [from: number, to: number], extraArgs: readonly string[] = []) {
+		const args = ["--data-dir", folder, "--id", "24060", "--port", `${await freePorts()}`, "--workers", "1", "--nice", "0"];
+		const node = bed.run(["run", ...args, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...extraArgs]);
 		expect(await node.ended, node.stderr + node.stdout).toEqual({ code: 0, signal: null });
 		const reader = new DatabaseReader(join(folder, "node-24060"));
 		const records = [...reader.batches()].flatMap(recordsOf);
@@ -105,7 +105,7 @@ describe("nodes of earlier versions", () => {
 	}
 
 	it("continue the test that they had started, even if this version would choose another kind", async () => {
-		const records = await settle(copyOf("c70e0f1/data"), [44_501, 44_501], ["--prove-above", "0"]);
+		const records = await searchRange(copyOf("c70e0f1/data"), [44_501, 44_501], ["--prove-above", "0"]);
 		expect(records).toHaveLength(236);
 		expect(records.at(-1)).toMatchObject({ exponent: 44_501, kind: "LL", res64: "40755C45A05FA7C0", shift: 38_032 });
 	});
@@ -115,18 +115,18 @@ describe("nodes of earlier versions", () => {
 		const database = new DatabaseSync(join(folder, "node-24060", "ledger.sqlite"));
 		database.exec("ANALYZE; CREATE INDEX mine ON pages (high)");
 		database.close();
-		const records = await settle(folder, [44_501, 44_501]);
+		const records = await searchRange(folder, [44_501, 44_501]);
 		expect(records).toHaveLength(150);
 		expect(records.at(-1)).toMatchObject({ exponent: 44_501, kind: "LL", res64: "40755C45A05FA7C0", shift: 2_099 });
 	});
 
 	it("that were stopped before their first signed batch can sign it without peers, and still accept their network key", async () => {
 		const key = fileURLToPath(new URL("38ed27a/club.key", import.meta.url));
-		const records = await settle(copyOf("c890faa-first/data"), [20_000, 20_100], ["--network-key", key]);
+		const records = await searchRange(copyOf("c890faa-first/data"), [20_000, 20_100], ["--network-key", key]);
 		expect(records).toHaveLength(7);
 	});
 
-	it("have lists of work that can be completed", async () => {
+	it("left work lists that can be completed", async () => {
 		const folder = copyOf("38ed27a-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
 		const args = ["--dir", folder, "--user", "me", "--computer", "lab7", "--nice", "0"];
@@ -143,7 +143,7 @@ describe("nodes of earlier versions", () => {
 		]);
 	});
 
-	it("have a prime in its second run: its result is written at once, and only once", { tags: "long" }, async () => {
+	it("left a prime in its confirmation run, which is resumed; the result is written only once", { tags: "long" }, async () => {
 		const folder = copyOf("0c06947c-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
 		const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);

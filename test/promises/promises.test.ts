@@ -9,32 +9,32 @@ import released from "./surface.json" with { type: "json" };
 import { surface } from "./surface.ts";
 
 // The type check fails if a field is missing or has another type.
-export const state = (today: NodeState): Released.NodeState => today;
-export const entry = (today: LogEntry): Released.LogEntry => today;
-export const finds = (today: SeenFinds): Released.SeenFinds => today;
-export const cluster = (today: ClusterState): Released.ClusterState => today;
+export const state = (current: NodeState): Released.NodeState => current;
+export const entry = (current: LogEntry): Released.LogEntry => current;
+export const finds = (current: SeenFinds): Released.SeenFinds => current;
+export const cluster = (current: ClusterState): Released.ClusterState => current;
 
 describe("compared with the last release", async () => {
-	const today = await surface();
+	const current = await surface();
 
 	it.each(Object.entries(released.options))(
 		"each option of gimps-node %s is there, with its default and all that it took",
 		(command, options) => {
-			const now = today.options[command] ?? {};
+			const currentOptions = current.options[command] ?? {};
 			for (const [name, { default: fallback, takes }] of Object.entries(options)) {
-				expect(now[name]?.default, `default of --${name}`).toBe(fallback);
-				const taken = new Set(now[name]?.takes.split(" "));
+				expect(currentOptions[name]?.default, `default of --${name}`).toBe(fallback);
+				const accepted = new Set(currentOptions[name]?.takes.split(" "));
 				expect(
-					takes.split(" ").filter((text) => !taken.has(text)),
+					takes.split(" ").filter((text) => !accepted.has(text)),
 					`--${name}`,
 				).toEqual([]);
 			}
-			expect(today.words[command]).toEqual(expect.arrayContaining(released.words[command as keyof typeof released.words]));
+			expect(current.words[command]).toEqual(expect.arrayContaining(released.words[command as keyof typeof released.words]));
 		},
 	);
 
 	it.each(["routes", "log", "metrics"] as const)("all %s still exist", (part) => {
-		expect(released[part].filter((each) => !today[part].includes(each))).toEqual([]);
+		expect(released[part].filter((each) => !current[part].includes(each))).toEqual([]);
 	});
 });
 
@@ -52,7 +52,7 @@ describe("exit codes", () => {
 		const interrupted = bed.run(["test", "3021377", "--data-dir", bed.folder()]);
 		while (!interrupted.stderr.includes("M3021377") && interrupted.child.exitCode === null) await sleep(100);
 		interrupted.child.kill("SIGINT");
-		const ends = await Promise.all([...commands, interrupted].map(({ ended }) => ended));
-		expect(ends.map(({ code }) => code)).toEqual([0, 1, 2, 130]);
+		const exits = await Promise.all([...commands, interrupted].map(({ ended }) => ended));
+		expect(exits.map(({ code }) => code)).toEqual([0, 1, 2, 130]);
 	});
 });

@@ -77,7 +77,9 @@ export async function surface(): Promise<Surface> {
 		routes: [
 			...Object.entries(NODE_ENDPOINTS).map(([method, verb]) => `${verb} /${method}`),
 			"GET /cluster/",
-			...Object.entries(CLUSTER_COMMANDS).map(([order, numbers]) => `POST /cluster/${spelled([order, ...numbers].join("/"))}`),
+			...Object.entries(CLUSTER_COMMANDS).map(
+				([command, parameters]) => `POST /cluster/${withParameterPatterns([command, ...parameters].join("/"))}`,
+			),
 			"ALL /cluster/*",
 		],
 		log: Object.values(LOG_LINES)
@@ -87,10 +89,10 @@ export async function surface(): Promise<Surface> {
 	};
 }
 
-/** Adds the values of constants, in the format of surface.json. */
-function spelled(order: string): string {
+/** Replaces the placeholders MS and NODE in a route with the patterns that surface.json records for them. */
+function withParameterPatterns(command: string): string {
 	const [node, one, other] = ["node", "one", "other"].map((name) => `:${name}{[0-9]{1,16}}`);
-	return order.replace("MS", ":ms{[0-9]{1,4}}").replace("NODE/NODE", `${one}/${other}`).replace("NODE", node!);
+	return command.replace("MS", ":ms{[0-9]{1,4}}").replace("NODE/NODE", `${one}/${other}`).replace("NODE", node!);
 }
 
 interface Internals {

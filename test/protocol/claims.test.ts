@@ -9,7 +9,7 @@ function prime(exponent: number, originator: number): Prime {
 	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: originator, msg_originator: originator, ttl: 0, data: exponent };
 }
 
-/** The time of a test: 6.5 s at 300,000; 0 if it would take more than a minute. */
+/** The duration of a test: 6.5 s for the exponent 300,000. Returns 0 if it would exceed MAX_CHECK_SECONDS. */
 function secondsPerCheck(exponent: number): number {
 	const seconds = 6.5 * (exponent / 300_000) ** 2;
 	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;

@@ -1,6 +1,10 @@
-// Runs a conversation with a node, which is written as a text. Unindented lines are inputs, each with its time in milliseconds, and indented lines are
-// the outputs that must follow. Time passes only between inputs.
-// A message is written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL data DATA [at ADDRESS].
+// Runs a scripted conversation (a file in conversations/) against a node. Unindented lines are inputs, each with its time in milliseconds, and indented
+// lines are the expected outputs. Time passes only between inputs.
+//   TIME hears LINK MESSAGE   the node receives a message; in the outputs, "says on LINKS MESSAGE" means that it sends one
+//   TIME suffers LINK CODE    the transport reports a protocol violation
+//   TIME passes               all timers up to TIME fire
+//   state                     prints the node's state
+// parseInput() has the other inputs. A message is written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL data DATA [at ADDRESS].
 import { addressOfKey, isLoopback, parseAddress } from "../../src/common/address.ts";
 import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
 import type { Respond } from "../../src/protocol/respond.ts";
@@ -11,8 +15,8 @@ import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { failsQuickCheck } from "../../src/search/exponents.ts";
 
-/** Returns the text with the actual outputs of the node. respond: a user function that replaces the respond routine. */
-export function converse(text: string, respond?: Respond): string {
+/** Returns the script with its indented lines replaced by the node's actual outputs. respond: a user function that replaces the respond routine. */
+export function runConversation(text: string, respond?: Respond): string {
 	const lines: string[] = [];
 	let node: Node | null = null;
 	for (const line of text.split("\n")) {
@@ -22,23 +26,23 @@ export function converse(text: string, respond?: Respond): string {
 		const [head = "", ...words] = line.split(" ");
 		if (head === "node") node = createNode(words, respond);
 		else if (node === null) throw new Error(`no node yet: ${line}`);
-		else if (head === "state") lines.push(...state(node));
-		else lines.push(...take(node, Number(head), words));
+		else if (head === "state") lines.push(...formatState(node));
+		else lines.push(...runLine(node, Number(head), words));
 	}
 	return lines.join("\n");
 }
 
 /** node ID [key CHARACTER] [peers A,B] [advertise A] [ttl N] [idle] */
 function createNode(words: readonly string[], respond: Respond | undefined): Node {
-	const after = (name: string): string | undefined => (words.includes(name) ? words[words.indexOf(name) + 1] : undefined);
+	const valueAfter = (name: string): string | undefined => (words.includes(name) ? words[words.indexOf(name) + 1] : undefined);
 	return new Node(
 		{
 			id: Number(words[0]),
-			key: after("key") === undefined ? null : after("key")!.repeat(43),
-			peers: after("peers")?.split(",") ?? [],
-			advertise: after("advertise") ?? null,
+			key: valueAfter("key") === undefined ? null : valueAfter("key")!.repeat(43),
+			peers: valueAfter("peers")?.split(",") ?? [],
+			advertise: valueAfter("advertise") ?? null,
 			timing: TIMING,
-			primeTtl: Number(after("ttl") ?? 2),
+			primeTtl: Number(valueAfter("ttl") ?? 2),
 			firstMessageId: 100,
 			searches: !words.includes("idle"),
 		},
@@ -53,20 +57,20 @@ function createNode(words: readonly string[], respond: Respond | undefined): Nod
 	);
 }
 
-function take(node: Node, now: number, words: readonly string[]): string[] {
+function runLine(node: Node, now: number, words: readonly string[]): string[] {
 	const [verb = "", ...rest] = words;
 	if (verb === "passes") {
 		const lines: string[] = [];
 		while (node.timerAt() <= now) {
 			const at = node.timerAt();
-			lines.push(...node.handle(at, { type: "timer" }).flatMap((output) => show(output, `${at}: `)));
+			lines.push(...node.handle(at, { type: "timer" }).flatMap((output) => formatOutput(output, `${at}: `)));
 		}
 		return lines;
 	}
-	return node.handle(now, input(verb, rest)).flatMap((output) => show(output, ""));
+	return node.handle(now, parseInput(verb, rest)).flatMap((output) => formatOutput(output, ""));
 }
 
-function input(verb: string, words: readonly string[]): NodeInput {
+function parseInput(verb: string, words: readonly string[]): NodeInput {
 	const [first = "", second = "", third = ""] = words;
 	switch (verb) {
 		case "opened": {
@@ -81,7 +85,7 @@ function input(verb: string, words: readonly string[]): NodeInput {
 			return {
 				type: "received",
 				link: Number(first),
-				received: parseMessage(words[1]?.startsWith("{") ? words.slice(1).join(" ") : onWire(words)),
+				received: parseMessage(words[1]?.startsWith("{") ? words.slice(1).join(" ") : toJson(words)),
 			};
 		case "suffers":
 			return { type: "received", link: Number(first), received: { kind: "fault", fault: { code: second as "line-too-long" } } };
@@ -110,22 +114,22 @@ function input(verb: string, words: readonly string[]): NodeInput {
 		case "search-ended":
 			return { type: verb };
 		default:
-			throw new Error(`no input: ${verb}`);
+			throw new Error(`unknown input: ${verb}`);
 	}
 }
 
 /** Converts a message from the short form to JSON. */
-function onWire(words: readonly string[]): string {
-	const after = (name: string): string => words[words.indexOf(name) + 1] ?? "";
-	const data = after("data");
+function toJson(words: readonly string[]): string {
+	const valueAfter = (name: string): string => words[words.indexOf(name) + 1] ?? "";
+	const data = valueAfter("data");
 	return JSON.stringify({
 		msg_type: words[1],
 		msg_id: Number(words[2]?.slice(1)),
-		msg_forwarder: Number(after("via")),
-		msg_originator: Number(after("by")),
-		ttl: Number(after("ttl")),
+		msg_forwarder: Number(valueAfter("via")),
+		msg_originator: Number(valueAfter("by")),
+		ttl: Number(valueAfter("ttl")),
 		data: data === "null" ? null : Number(data),
-		...(words.includes("at") ? { msg_originator_addr: after("at") } : {}),
+		...(words.includes("at") ? { msg_originator_addr: valueAfter("at") } : {}),
 	});
 }
 
@@ -133,19 +137,19 @@ function isSignedPrime(message: AnyMessage): boolean {
 	return message.msg_type === "PRIME" && isSigned(message);
 }
 
-function brief(message: AnyMessage): string {
+function toShortForm(message: AnyMessage): string {
 	const { msg_type, msg_id, msg_originator, msg_forwarder, ttl } = message;
 	const data = typeof message.data === "object" ? null : message.data;
 	const at = message.msg_type === "PRIME" ? message.msg_originator_addr : undefined;
 	return `${msg_type} #${msg_id} by ${msg_originator} via ${msg_forwarder} ttl ${ttl} data ${String(data)}${at === undefined ? "" : ` at ${at}`}${isSignedPrime(message) ? " signed" : ""}`;
 }
 
-function show(output: NodeOutput, prefix: string): string[] {
-	const facts = (record: object): string =>
+function formatOutput(output: NodeOutput, prefix: string): string[] {
+	const formatFields = (record: object): string =>
 		Object.entries(record)
 			.map(([key, value]) => ` ${key}=${value}`)
 			.join("");
-	if (output.type === "send") return [`\t${prefix}says on ${output.to.map(({ link }) => link).join(",")} ${brief(output.message)}`];
+	if (output.type === "send") return [`\t${prefix}says on ${output.to.map(({ link }) => link).join(",")} ${toShortForm(output.message)}`];
 	// These concern only the shared search, which has tests of its own.
 	if (output.type === "linked" || output.type === "unlinked") return [];
 	if (output.type === "shared-message") {
@@ -160,14 +164,14 @@ function show(output: NodeOutput, prefix: string): string[] {
 	if (output.type === "message-received") return output.duplicate ? [`\t${prefix}duplicate`] : [];
 	if (output.type === "event") {
 		const { level, text } = LOG_LINES[output.event];
-		return [`\t${prefix}${level}: ${text}${facts(output.facts)}`];
+		return [`\t${prefix}${level}: ${text}${formatFields(output.facts)}`];
 	}
-	if (output.type === "fault") return [`\t${prefix}fault on ${output.link}${facts(output.fault)}`];
+	if (output.type === "fault") return [`\t${prefix}fault on ${output.link}${formatFields(output.fault)}`];
 	const { type, ...rest } = output;
-	return [`\t${prefix}${type}${facts(rest)}`];
+	return [`\t${prefix}${type}${formatFields(rest)}`];
 }
 
-function state(node: Node): string[] {
+function formatState(node: Node): string[] {
 	const peers = [...node.base.peers.values()].map(({ id, lastSeenAt }) => {
 		const active = node.links.linkTo(id);
 		const standby = [...node.links.values()].find((link) => link.peer === id && link !== active);

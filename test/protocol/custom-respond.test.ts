@@ -1,9 +1,9 @@
-// Tests user functions in place of the respond routine. The sample solution behaves like the built-in routine in every conversation.
+// Tests user functions in place of the respond routine. The sample solution behaves like the built-in routine in the golden conversations.
 import { readFileSync, readdirSync } from "node:fs";
 import { expect, it } from "vitest";
 import type { Respond } from "../../src/protocol/respond.ts";
 import respond from "../lab/judge/solutions/respond.ts";
-import { converse } from "./conversation.ts";
+import { runConversation } from "./conversation.ts";
 
 const folder = new URL("conversations/", import.meta.url);
 
@@ -14,13 +14,13 @@ const BEYOND_THE_BASE_PROTOCOL = ["finder-settled.txt", "looked-up.txt", "prime-
 
 it.each(readdirSync(folder).filter((name) => !BEYOND_THE_BASE_PROTOCOL.includes(name)))("%s", (name) => {
 	const text = readFileSync(new URL(name, folder), "utf8");
-	expect(converse(text, respond)).toBe(text);
+	expect(runConversation(text, respond)).toBe(text);
 });
 
 it("a function that does nothing makes a node that neither answers nor learns anything, and that loses its peers", () => {
 	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
 	const later = ["3 hears 1 PRIME #2 by 5003 via 5002 ttl 2 data 13", "20000 passes", "state"];
-	const result = converse([...text, ...later].join("\n"), () => []);
+	const result = runConversation([...text, ...later].join("\n"), () => []);
 	expect(result).not.toContain("PONG");
 	expect(result).not.toContain("peer=5003");
 	expect(result).toContain("peer evicted peer=5002");
@@ -28,12 +28,12 @@ it("a function that does nothing makes a node that neither answers nor learns an
 	expect(result).toContain("largest 2 by 5001");
 });
 
-it("a function that ignores duplicates may forward the node's own PRIME, but the node does not become its own peer", () => {
+it("a function that does not detect duplicates may forward the node's own PRIME, but the node does not become its own peer", () => {
 	const forgetful: Respond = (state, message) => respond({ ...state, hasSeen: () => false }, message);
 	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
-	const more = ["3 opened 2 accepted 127.0.0.1:40002", "4 hears 2 PING #1 by 5003 via 5003 ttl 0 data null"];
-	const back = ["5 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "state"];
-	const result = converse([...text, ...more, ...back].join("\n"), forgetful);
+	const secondPeer = ["3 opened 2 accepted 127.0.0.1:40002", "4 hears 2 PING #1 by 5003 via 5003 ttl 0 data null"];
+	const ownPrimeReturns = ["5 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "state"];
+	const result = runConversation([...text, ...secondPeer, ...ownPrimeReturns].join("\n"), forgetful);
 	expect(result).toMatch(/PRIME #7 by 5001 via 5001 ttl 1 data 3/);
 	expect(result).not.toContain("peer=5001");
 	expect(result.match(/peer \d+ heard/g)).toEqual(["peer 5002 heard", "peer 5003 heard"]);
@@ -45,7 +45,7 @@ it("each message that a function creates gets a new msg_id, also in answer to th
 		{ do: "send", to: [msg_forwarder], message: { msg_type: "PONG", msg_id, msg_forwarder: id, msg_originator: id, ttl: 0, data: null } },
 	];
 	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
-	const back = ["3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null"];
-	const ids = converse([...text, ...back].join("\n"), answering).match(/PONG #\d+ by 5001/g);
+	const ownPrimeReturns = ["3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null"];
+	const ids = runConversation([...text, ...ownPrimeReturns].join("\n"), answering).match(/PONG #\d+ by 5001/g);
 	expect(new Set(ids).size).toBe(3);
 });

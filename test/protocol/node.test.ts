@@ -1,4 +1,4 @@
-// Tests of a node that need more messages than a conversation has lines: floods and full tables.
+// Tests of a node that do not fit into a golden conversation, such as floods and a full peer list.
 import { describe, expect, it } from "vitest";
 import type { NodeOutput } from "../../src/protocol/events.ts";
 import { CATCH_UP_INTERVAL_MS, MAX_PEERS, MAX_INDIRECT_PEERS } from "../../src/protocol/base/limits.ts";
@@ -8,9 +8,9 @@ import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { failsQuickCheck } from "../../src/search/exponents.ts";
 
-function node(evidenceFor?: (exponent: number, key: string) => number): Node {
+function createNode(evidenceFor?: (exponent: number, key: string) => number): Node {
 	const options = { id: 5_001, key: null, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 0, searches: false };
-	const made = new Node(options, {
+	const created = new Node(options, {
 		random: () => 0.5,
 		refutes: failsQuickCheck,
 		secondsPerCheck: () => 1,
@@ -18,8 +18,8 @@ function node(evidenceFor?: (exponent: number, key: string) => number): Node {
 		sign: () => "",
 		...(evidenceFor && { evidenceFor }),
 	});
-	made.handle(0, { type: "start", restored: { primes: [], peers: [] } });
-	return made;
+	created.handle(0, { type: "start", restored: { primes: [], peers: [] } });
+	return created;
 }
 
 function open(to: Node, now: number, link: number): void {
@@ -39,7 +39,7 @@ function prime(id: number, originator: number, data: number, forwarder = 5_002):
 
 describe("a node", () => {
 	it("limits the rate of PRIMEs on each link, and does not penalize a peer that may only have forwarded them", () => {
-		const flooded = node();
+		const flooded = createNode();
 		open(flooded, 0, 1);
 		let id = 0;
 		for (; id < PRIME_RATE.burst; id++)
@@ -53,7 +53,7 @@ describe("a node", () => {
 	});
 
 	it("announces every prime that the shared search finds, even a second one directly after the first", () => {
-		const finder = node();
+		const finder = createNode();
 		const announced = [4_423, 4_253, 4_253, 9_689].flatMap((exponent) =>
 			finder
 				.handle(1, { type: "found", exponent, isOutOfOrder: true })
@@ -72,7 +72,7 @@ describe("a node", () => {
 		});
 		const claims = [signed(1, 77, "t".repeat(43)), signed(2, 6_000, finder), signed(3, 78, "u".repeat(43))];
 		const listenerTo = (messages: readonly AnyMessage[], evidenceFor?: (exponent: number, key: string) => number): Node => {
-			const listener = node(evidenceFor);
+			const listener = createNode(evidenceFor);
 			listener.handle(0, { type: "confirmed", exponent: 31 });
 			open(listener, 0, 1);
 			for (const message of messages)
@@ -96,15 +96,15 @@ describe("a node", () => {
 	});
 
 	it("forwards no more PRIMEs than a receiver accepts, however many links a flood arrives on", () => {
-		const between = node();
+		const forwarder = createNode();
 		const receiver = 100;
-		open(between, 0, receiver);
-		receive(between, 0, receiver, prime(0, 6_000, 2, 6_000));
+		open(forwarder, 0, receiver);
+		receive(forwarder, 0, receiver, prime(0, 6_000, 2, 6_000));
 		let forwarded = 0;
 		for (let id = 1, now = 0; now < 60_000; now += 10)
 			for (let link = 1; link <= 10; link++, id++) {
-				if (now === 0) open(between, now, link);
-				const outputs = receive(between, now, link, prime(id, 7_000 + link, 2, 7_000 + link));
+				if (now === 0) open(forwarder, now, link);
+				const outputs = receive(forwarder, now, link, prime(id, 7_000 + link, 2, 7_000 + link));
 				for (const output of outputs)
 					if (output.type === "send" && output.message.msg_type === "PRIME" && output.message.msg_originator !== 5_001)
 						forwarded += output.to.filter((to) => to.link === receiver && output.message.ttl > 0).length;
@@ -114,10 +114,10 @@ describe("a node", () => {
 		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.perSecond);
 	});
 
-	it("accepts peers that connect themselves even after a flood of announced ones, until its peer list is full", () => {
-		const crowded = node();
+	it("accepts directly connected peers even after a flood of indirect ones, until its peer list is full", () => {
+		const crowded = createNode();
 		open(crowded, 0, 1);
-		for (let name = 0; name < PRIME_RATE.burst; name++) receive(crowded, 0, 1, prime(name, 100_000 + name, 2));
+		for (let index = 0; index < PRIME_RATE.burst; index++) receive(crowded, 0, 1, prime(index, 100_000 + index, 2));
 		expect(crowded.base.peers.size).toBe(MAX_INDIRECT_PEERS);
 		let link = 2;
 		let outputs: NodeOutput[] = [];
@@ -131,8 +131,8 @@ describe("a node", () => {
 		expect(crowded.links.get(link)).toBeUndefined();
 	});
 
-	it("answers every PING of a flood, and prints the time for each", () => {
-		const flooded = node();
+	it("answers every PING of a flood, and prints the average time per PING", () => {
+		const flooded = createNode();
 		open(flooded, 0, 1);
 		const startedAt = performance.now();
 		let answers = 0;

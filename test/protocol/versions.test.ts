@@ -20,7 +20,7 @@ function linesOf(release: string): Line[] {
 	return lines.map((line): Line => JSON.parse(line));
 }
 
-/** A node of the present version with a link to one of another version. */
+/** A node of the current version with a link to one of another version. */
 class CurrentNode {
 	readonly #node = new Node(
 		{
@@ -46,14 +46,14 @@ class CurrentNode {
 		return this.#node.handle(1, { type: "received", link: 1, received: parseMessage(JSON.stringify(line)) });
 	}
 
-	/** The lines that the other node receives. */
-	sends(payload: SharedPayload): Line[] {
+	/** Sends a payload, and returns the lines that the other node receives. */
+	send(payload: SharedPayload): Line[] {
 		const outputs = this.#node.handle(2, { type: "send", to: [{ link: 1, peer: 1 }], payload });
 		return outputs.flatMap((output): Line[] => (output.type === "send" ? [JSON.parse(JSON.stringify(wireForm(output.message)))] : []));
 	}
 }
 
-function faultsIn(outputs: readonly NodeOutput[]): NodeOutput[] {
+function penaltiesIn(outputs: readonly NodeOutput[]): NodeOutput[] {
 	return outputs.filter(({ type }) => type === "fault" || type === "close-link" || type === "ban");
 }
 
@@ -64,27 +64,27 @@ describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
 		const node = new CurrentNode();
 		for (const line of lines) {
 			const outputs = node.receive(line);
-			expect(faultsIn(outputs)).toEqual([]);
-			const isOfSearch = !["KEY", "PRIME", "PING", "PONG"].includes(String(line["msg_type"]));
-			expect(outputs.filter(({ type }) => type === "shared-message")).toHaveLength(isOfSearch ? 1 : 0);
+			expect(penaltiesIn(outputs)).toEqual([]);
+			const isSearchMessage = !["KEY", "PRIME", "PING", "PONG"].includes(String(line["msg_type"]));
+			expect(outputs.filter(({ type }) => type === "shared-message")).toHaveLength(isSearchMessage ? 1 : 0);
 		}
 	});
 
 	it("is answered in its own version", () => {
 		const node = new CurrentNode();
 		const lease = { key: "K".repeat(43), number: 1, cells: [8_192], seconds: 60, sig: "S".repeat(86) } satisfies SignedLease;
-		const page = { key: lease.key, seq: 1, prev: "", time: 0, records: [[3, "F", "7"]], sig: lease.sig } satisfies Batch;
+		const batch = { key: lease.key, seq: 1, prev: "", time: 0, records: [[3, "F", "7"]], sig: lease.sig } satisfies Batch;
 		for (const line of lines) node.receive(line);
 		const sent = {
-			LEASE: node.sends({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),
-			WANT: node.sends({
+			LEASE: node.send({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),
+			WANT: node.send({
 				msg_type: "WANT",
 				data: [
 					[lease.key, 1, 2],
 					[lease.key, 3, 1],
 				],
 			}),
-			RESULT: node.sends({ msg_type: "RESULT", data: [page, { ...page, seq: 2 }] }),
+			RESULT: node.send({ msg_type: "RESULT", data: [batch, { ...batch, seq: 2 }] }),
 		};
 		for (const [type, ours] of Object.entries(sent)) {
 			const [theirs] = lines.filter(({ msg_type }) => msg_type === type);
@@ -94,7 +94,7 @@ describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
 	});
 });
 
-/** The type of a value: of a list by its first element, of an object by its field names. */
+/** The shape of a value: for an array that of its first element, for an object its field names, and otherwise its type. */
 function shapeOf(value: unknown): unknown {
 	if (Array.isArray(value)) return [typeof value[0] === "object" ? shapeOf(value[0]) : typeof value[0]];
 	return typeof value === "object" && value !== null ? Object.keys(value).toSorted() : typeof value;
@@ -108,10 +108,10 @@ describe("a node of a later version", () => {
 		const node = new CurrentNode();
 		expect(node.receive(have)).toContainEqual(expect.objectContaining({ type: "shared-message" }));
 		for (const [id, msg_type] of ["LEASE", "WANT", "RESULT", "PIECE", "HAVE"].entries())
-			expect(faultsIn(node.receive({ ...envelope, msg_type, msg_id: 2 + id, data: { new: [1] } }))).toEqual([]);
+			expect(penaltiesIn(node.receive({ ...envelope, msg_type, msg_id: 2 + id, data: { new: [1] } }))).toEqual([]);
 	});
 
-	it("is limited in its rate like any other", () => {
+	it("is rate-limited like any other node", () => {
 		const node = new CurrentNode();
 		node.receive(have);
 		const outputs = Array.from({ length: 2 * LEASE_RATE.burst }, (_, id) =>
@@ -120,9 +120,9 @@ describe("a node of a later version", () => {
 		expect(outputs.flat().filter(({ type }) => type === "dropped")).toHaveLength(LEASE_RATE.burst);
 	});
 
-	it("is penalized for invalid messages in the present version", () => {
+	it("is penalized for invalid messages if it announces the current version", () => {
 		const node = new CurrentNode();
 		node.receive({ ...have, data: { heads: [], forks: [], version: 2 } });
-		expect(faultsIn(node.receive({ ...envelope, msg_type: "LEASE", msg_id: 2, data: { new: [1] } }))).not.toEqual([]);
+		expect(penaltiesIn(node.receive({ ...envelope, msg_type: "LEASE", msg_id: 2, data: { new: [1] } }))).not.toEqual([]);
 	});
 });

@@ -3,26 +3,26 @@ import { describe, expect, it } from "vitest";
 import { isKnownMersenne, LARGEST_EXPONENT } from "../../src/search/exponents.ts";
 import { SoloSearch, type SoloInput } from "../../src/search/alone.ts";
 
-type AloneOutput = ReturnType<SoloSearch["handle"]>[number];
+type SoloOutput = ReturnType<SoloSearch["handle"]>[number];
 
 /** Drives a search, and keeps track of the running tests. */
-class Bench {
-	readonly alone: SoloSearch;
+class Driver {
+	readonly search: SoloSearch;
 	readonly running = new Set<number>();
-	readonly begun: number[] = [];
-	readonly ended: AloneOutput[] = [];
+	readonly started: number[] = [];
+	readonly ended: SoloOutput[] = [];
 
 	constructor(parallel: number, to: number | null = null) {
-		this.alone = new SoloSearch({ from: 2, to, testsAtOnce: parallel });
+		this.search = new SoloSearch({ from: 2, to, testsAtOnce: parallel });
 	}
 
 	feed(input: SoloInput): void {
 		if (input.type === "tested" || input.type === "test-failed") this.running.delete(input.exponent);
-		for (const output of this.alone.handle(input)) {
+		for (const output of this.search.handle(input)) {
 			if (output.type === "test") {
 				expect(this.running.has(output.exponent)).toBe(false);
 				this.running.add(output.exponent);
-				this.begun.push(output.exponent);
+				this.started.push(output.exponent);
 			} else if (output.type === "cancel") expect(this.running.delete(output.exponent)).toBe(true);
 			else this.ended.push(output);
 		}
@@ -33,7 +33,7 @@ class Bench {
 	}
 
 	/** Answers all tests correctly until the search ends. */
-	toTheEnd(): AloneOutput {
+	runToEnd(): SoloOutput {
 		while (this.ended.length === 0) {
 			const [exponent] = this.running;
 			this.tested(exponent!, isKnownMersenne(exponent!));
@@ -51,89 +51,89 @@ describe("the search of one node", () => {
 				[127, 521],
 				[1_279, 2_203],
 			] as const) {
-				const bench = new Bench(parallel);
-				bench.feed({ type: "search", above });
-				expect(bench.toTheEnd()).toEqual({ type: "found", exponent: next });
-				expect([bench.running.size, bench.alone.above]).toEqual([0, null]);
+				const driver = new Driver(parallel);
+				driver.feed({ type: "search", above });
+				expect(driver.runToEnd()).toEqual({ type: "found", exponent: next });
+				expect([driver.running.size, driver.search.above]).toEqual([0, null]);
 			}
 	});
 
 	it("reports a prime only when all smaller exponents are done, and then cancels the other tests", () => {
-		const bench = new Bench(3);
-		bench.feed({ type: "search", above: 61 });
-		const [first, second, third] = bench.begun as [number, number, number];
-		bench.tested(third, true);
-		bench.tested(second, true);
-		expect(bench.ended).toEqual([]);
-		bench.tested(first, false);
-		expect(bench.ended).toEqual([{ type: "found", exponent: second }]);
-		expect(bench.running.size).toBe(0);
+		const driver = new Driver(3);
+		driver.feed({ type: "search", above: 61 });
+		const [first, second, third] = driver.started as [number, number, number];
+		driver.tested(third, true);
+		driver.tested(second, true);
+		expect(driver.ended).toEqual([]);
+		driver.tested(first, false);
+		expect(driver.ended).toEqual([{ type: "found", exponent: second }]);
+		expect(driver.running.size).toBe(0);
 	});
 
 	it("always runs the given number of tests", () => {
-		const bench = new Bench(4);
-		bench.feed({ type: "search", above: 1_000 });
+		const driver = new Driver(4);
+		driver.feed({ type: "search", above: 1_000 });
 		for (let step = 0; step < 30; step++) {
-			expect(bench.running.size).toBe(4);
-			bench.tested([...bench.running][0]!, false);
+			expect(driver.running.size).toBe(4);
+			driver.tested([...driver.running][0]!, false);
 		}
-		expect(bench.begun.length).toBe(34);
-		bench.feed({ type: "stop-search" });
-		expect([bench.running.size, bench.alone.above, bench.ended]).toEqual([0, null, []]);
+		expect(driver.started.length).toBe(34);
+		driver.feed({ type: "stop-search" });
+		expect([driver.running.size, driver.search.above, driver.ended]).toEqual([0, null, []]);
 	});
 
 	it("keeps the tests above the new bound when it is moved up", () => {
-		const bench = new Bench(4);
-		bench.feed({ type: "search", above: 1_000 });
-		const [first, second, third, fourth] = bench.begun as [number, number, number, number];
-		bench.feed({ type: "search", above: second });
-		expect(bench.running.has(first)).toBe(false);
-		expect(bench.begun.filter((exponent) => exponent === third || exponent === fourth)).toHaveLength(2);
-		expect([...bench.running].slice(0, 2)).toEqual([third, fourth]);
-		bench.feed({ type: "search", above: 10 });
-		expect(Math.min(...bench.running)).toBe(13);
+		const driver = new Driver(4);
+		driver.feed({ type: "search", above: 1_000 });
+		const [first, second, third, fourth] = driver.started as [number, number, number, number];
+		driver.feed({ type: "search", above: second });
+		expect(driver.running.has(first)).toBe(false);
+		expect(driver.started.filter((exponent) => exponent === third || exponent === fourth)).toHaveLength(2);
+		expect([...driver.running].slice(0, 2)).toEqual([third, fourth]);
+		driver.feed({ type: "search", above: 10 });
+		expect(Math.min(...driver.running)).toBe(13);
 	});
 
 	it("fails if one of its tests fails, and ignores the results of tests that it did not request", () => {
-		const bench = new Bench(3);
-		bench.feed({ type: "search", above: 61 });
-		bench.feed({ type: "test-failed", exponent: 9_941 });
-		bench.tested(9_941, true);
-		expect(bench.ended).toEqual([]);
-		bench.feed({ type: "test-failed", exponent: bench.begun[1]! });
-		expect(bench.ended).toEqual([{ type: "search-ended", above: 61 }]);
-		expect(bench.running.size).toBe(0);
+		const driver = new Driver(3);
+		driver.feed({ type: "search", above: 61 });
+		driver.feed({ type: "test-failed", exponent: 9_941 });
+		driver.tested(9_941, true);
+		expect(driver.ended).toEqual([]);
+		driver.feed({ type: "test-failed", exponent: driver.started[1]! });
+		expect(driver.ended).toEqual([{ type: "search-ended", above: 61 }]);
+		expect(driver.running.size).toBe(0);
 	});
 
 	it("ends at the largest exponent that can be tested", () => {
-		const bench = new Bench(4);
-		bench.feed({ type: "search", above: LARGEST_EXPONENT - 500 });
-		expect(bench.toTheEnd()).toEqual({ type: "search-ended", above: LARGEST_EXPONENT - 500 });
-		const final = bench.begun.at(-1);
-		const again = new Bench(4);
+		const driver = new Driver(4);
+		driver.feed({ type: "search", above: LARGEST_EXPONENT - 500 });
+		expect(driver.runToEnd()).toEqual({ type: "search-ended", above: LARGEST_EXPONENT - 500 });
+		const final = driver.started.at(-1);
+		const again = new Driver(4);
 		again.feed({ type: "search", above: LARGEST_EXPONENT - 500 });
-		for (const exponent of bench.begun) again.tested(exponent, exponent === final);
+		for (const exponent of driver.started) again.tested(exponent, exponent === final);
 		expect(again.ended).toEqual([{ type: "found", exponent: final }]);
 	});
 
 	it("reports that a bounded range is finished after its last exponent", () => {
-		const bench = new Bench(4, 600);
-		bench.feed({ type: "search", above: 521 });
-		expect(bench.toTheEnd()).toEqual({ type: "event", event: "range-settled", facts: { from: 2, to: 600 } });
-		expect(Math.max(...bench.begun)).toBeLessThanOrEqual(600);
+		const driver = new Driver(4, 600);
+		driver.feed({ type: "search", above: 521 });
+		expect(driver.runToEnd()).toEqual({ type: "event", event: "range-settled", facts: { from: 2, to: 600 } });
+		expect(Math.max(...driver.started)).toBeLessThanOrEqual(600);
 	});
 
 	it("finds the same prime in whatever order the tests end", async () => {
 		await fc.assert(
 			fc.property(fc.integer({ min: 1, max: 8 }), fc.iterator(fc.nat(7), { minLength: Number.POSITIVE_INFINITY }), (parallel, picks) => {
-				const bench = new Bench(parallel);
-				bench.feed({ type: "search", above: 127 });
-				while (bench.ended.length === 0) {
-					const running = [...bench.running];
+				const driver = new Driver(parallel);
+				driver.feed({ type: "search", above: 127 });
+				while (driver.ended.length === 0) {
+					const running = [...driver.running];
 					const exponent = running[picks.next().value! % running.length]!;
-					bench.tested(exponent, isKnownMersenne(exponent));
+					driver.tested(exponent, isKnownMersenne(exponent));
 				}
-				expect(bench.ended).toEqual([{ type: "found", exponent: 521 }]);
+				expect(driver.ended).toEqual([{ type: "found", exponent: 521 }]);
 			}),
 		);
 	});

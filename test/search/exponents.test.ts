@@ -31,7 +31,7 @@ describe("isPrime", () => {
 	});
 });
 
-describe("refutes", () => {
+describe("the quick check", () => {
 	it("never refutes an exponent that gives a prime", () => {
 		for (let exponent = 2; exponent < 1_300; exponent++)
 			if (isMersenne(exponent)) expect(failsQuickCheck(exponent), String(exponent)).toBe(false);
@@ -46,7 +46,7 @@ describe("refutes", () => {
 		for (const exponent of [67, 101, 137]) expect(failsQuickCheck(exponent)).toBe(false);
 	});
 
-	it("handles the largest safe prime, which takes longest, and prints the time", () => {
+	it("handles the largest prime below 2^53, which takes longest, and prints the time", () => {
 		const startedAt = performance.now();
 		for (let count = 0; count < 100; count++) expect(failsQuickCheck(9_007_199_254_740_881)).toBe(false);
 		process.stderr.write(`quick check of the largest exponent: ${((performance.now() - startedAt) / 100).toFixed(2)} ms\n`);

@@ -9,7 +9,7 @@ export interface Point {
 
 export interface Trend {
 	readonly median: number;
-	/** Returns the estimated growth from the first sample to the last. */
+	/** The estimated growth from the first sample to the last. */
 	readonly growth: number;
 }
 

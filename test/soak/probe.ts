@@ -1,14 +1,15 @@
-// Is loaded into the daemons of the soak test with `--import`. At each SIGUSR2 it collects garbage, and sends the remaining memory and resources to the
-// parent process. Messages from the parent are handled by the daemon itself.
+// The soak test loads this file into its daemons with `--import`. On SIGUSR2 it collects garbage, and reports the memory and resources in use to the
+// parent process. The trigger is a signal because the daemon itself handles IPC messages from the parent.
 import { getHeapSpaceStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 
 /** What a process reports about itself. */
-export interface Inside {
-	/** The objects on the heap without code, and the memory that V8 reserves for them. */
+export interface ProbeReport {
+	/** The size of the objects on the heap, excluding code. */
 	readonly heap: number;
 	/** The size of compiled code. It can grow for hours, because functions are compiled when they have run often enough. */
 	readonly code: number;
+	/** The memory that V8 has reserved for the heap. */
 	readonly committed: number;
 	/** Buffers and other memory outside the heap. */
 	readonly external: number;
@@ -22,7 +23,7 @@ const CODE_SPACES = /^(?:code|trusted)_/;
 
 if (isMainThread) process.on("SIGUSR2", () => process.send?.(measure()));
 
-function measure(): Inside {
+function measure(): ProbeReport {
 	globalThis.gc?.();
 	const { heapUsed, heapTotal, external } = process.memoryUsage();
 	const spaces = getHeapSpaceStatistics().filter(({ space_name }) => CODE_SPACES.test(space_name));

@@ -5,25 +5,25 @@ import { fileURLToPath } from "node:url";
 import type { NodeState } from "../../src/http/contract.ts";
 import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
 import { descendants } from "../end-to-end/process-tree.ts";
-import type { Inside } from "./probe.ts";
+import type { ProbeReport } from "./probe.ts";
 
 const PROBE = fileURLToPath(new URL("probe.ts", import.meta.url));
 /** The built program. Running the sources directly would need more memory, because Node removes the types. */
 const CLI = `${ROOT}dist/cli/main.js`;
-const LEDGER = "ledger.sqlite";
-const LOG = "ledger.sqlite-wal";
+const DATABASE_FILE = "ledger.sqlite";
+const WAL_FILE = "ledger.sqlite-wal";
 
-export interface Sample extends Inside {
+export interface Sample extends ProbeReport {
 	/** Seconds since the start. */
 	readonly at: number;
 	/** The memory of the process and of its compute processes, in bytes. */
 	readonly memory: number;
-	readonly computing: number;
+	readonly computeMemory: number;
 	readonly descriptors: number;
 	readonly threads: number;
 	/** The sizes of the database, its write-ahead log and all other files in bytes, and the number of files. */
-	readonly ledger: number;
-	readonly log: number;
+	readonly database: number;
+	readonly wal: number;
 	readonly otherFiles: number;
 	readonly files: number;
 	/** The number of stored results. */
@@ -43,38 +43,38 @@ export class SoakNode {
 		this.process = this.#start();
 	}
 
-	/** Ends the process like a power cut. */
+	/** Kills the process without giving it a chance to clean up. */
 	async kill(): Promise<void> {
 		await this.process.end("SIGKILL");
 	}
 
-	startAgain(): void {
+	restart(): void {
 		this.process = this.#start();
 	}
 
 	async sample(at: number): Promise<Sample> {
 		const { pid } = this.process;
-		const inside = await this.#ask();
-		const computing = descendants(pid).reduce((sum, child) => sum + ownBytes(child), 0);
+		const report = await this.#probe();
+		const computeMemory = descendants(pid).reduce((sum, child) => sum + privateBytes(child), 0);
 		const system = {
-			memory: ownBytes(pid),
-			computing,
+			memory: privateBytes(pid),
+			computeMemory,
 			descriptors: readdirSync(`/proc/${pid}/fd`).length,
 			threads: readdirSync(`/proc/${pid}/task`).length,
 		};
-		return { at, ...inside, ...system, ...this.#files(), records: await this.#records() };
+		return { at, ...report, ...system, ...this.#files(), records: await this.#records() };
 	}
 
 	#start(): DaemonProcess {
 		return new DaemonProcess(this.#args, { program: [process.execPath, "--expose-gc", "--import", PROBE, CLI] as never });
 	}
 
-	async #ask(): Promise<Inside> {
+	async #probe(): Promise<ProbeReport> {
 		const { child, ended } = this.process;
-		const answer = new Promise<Inside>((resolve) => {
+		const answer = new Promise<ProbeReport>((resolve) => {
 			const listen = (message: unknown): void => {
 				// The daemon also sends other messages to its parent.
-				if (!isInside(message)) return;
+				if (!isProbeReport(message)) return;
 				child.off("message", listen);
 				resolve(message);
 			};
@@ -96,28 +96,28 @@ export class SoakNode {
 		}
 	}
 
-	#files(): Pick<Sample, "ledger" | "log" | "otherFiles" | "files"> {
-		let [ledger, log, otherFiles, files] = [0, 0, 0, 0];
+	#files(): Pick<Sample, "database" | "wal" | "otherFiles" | "files"> {
+		let [database, wal, otherFiles, files] = [0, 0, 0, 0];
 		for (const file of readdirSync(this.#folder, { recursive: true, withFileTypes: true })) {
 			// Files of saved tests may be deleted while they are counted.
 			const size = file.isFile() ? (statSync(join(file.parentPath, file.name), { throwIfNoEntry: false })?.size ?? 0) : 0;
 			if (file.isFile()) files++;
-			if (file.name === LEDGER) ledger += size;
-			else if (file.name === LOG) log += size;
+			if (file.name === DATABASE_FILE) database += size;
+			else if (file.name === WAL_FILE) wal += size;
 			else otherFiles += size;
 		}
-		return { ledger, log, otherFiles, files };
+		return { database, wal, otherFiles, files };
 	}
 }
 
 /** Returns the private memory of a process, including swapped memory. Mapped code is not counted, because the system loads and drops it at any time. */
-function ownBytes(pid: number): number {
+function privateBytes(pid: number): number {
 	const file = `/proc/${pid}/status`;
 	const status = existsSync(file) ? readFileSync(file, "utf8") : "";
 	const kibibytes = [...status.matchAll(/^(?:RssAnon|VmSwap):\s+(\d+) kB$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
 	return kibibytes * 1_024;
 }
 
-function isInside(message: unknown): message is Inside {
+function isProbeReport(message: unknown): message is ProbeReport {
 	return typeof message === "object" && message !== null && "heap" in message;
 }

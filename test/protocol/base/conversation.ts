@@ -1,5 +1,5 @@
-// Runs a conversation with a node of the base protocol, which is written as a text. Unindented lines are inputs, each with its time in milliseconds, and
-// indented lines say what the node does in return.
+// Runs a scripted conversation (a file in conversations/) against a node of the base protocol. Unindented lines are inputs, each with its time in
+// milliseconds; indented lines are the node's outputs. "hears" delivers a message, and "passes" fires all timers up to that time.
 // A message is written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL [EXPONENT].
 import { BASE_RULES, type Input, type Output, type Verdict } from "../../../src/protocol/base/events.ts";
 import type { Message, Prime } from "../../../src/protocol/base/messages.ts";
@@ -7,16 +7,16 @@ import { BaseNode } from "../../../src/protocol/base/node.ts";
 import { TIMING } from "../../../src/protocol/base/routines.ts";
 import { hasSmallFactor } from "./lucas-lehmer.ts";
 
-/** Returns the text with the actual outputs of the node. */
-export function converse(text: string): string {
+/** Returns the script with its indented lines replaced by the node's actual outputs. */
+export function runConversation(text: string): string {
 	const lines: string[] = [];
 	let node = createNode(0);
 	/** The claims that are being checked, by exponent. */
-	const checked = new Map<number, Prime>();
+	const pendingClaims = new Map<number, Prime>();
 	const feed = (now: number, input: Input): void => {
 		for (const output of node.handle(now, input)) {
-			if (output.type === "check") checked.set(output.claim.data, output.claim);
-			lines.push(...show(output).map((line) => `\t${line}`));
+			if (output.type === "check") pendingClaims.set(output.claim.data, output.claim);
+			lines.push(...formatOutput(output).map((line) => `\t${line}`));
 		}
 	};
 	for (const line of text.split("\n")) {
@@ -25,10 +25,11 @@ export function converse(text: string): string {
 		const [head = "", verb = "", ...rest] = line.split(" ");
 		if (head === "" || head === "#") continue;
 		if (head === "node") node = createNode(Number(verb));
-		else if (head === "state") lines.push(`\t${state(node)}`);
+		else if (head === "state") lines.push(`\t${formatState(node)}`);
 		else if (verb === "passes") while (node.timerAt() <= Number(head)) feed(node.timerAt(), { type: "timer" });
-		else if (verb === "verdict") feed(Number(head), { type: "verdict", claim: checked.get(Number(rest[0]))!, verdict: rest[1] as Verdict });
-		else feed(Number(head), inputOf(verb, rest));
+		else if (verb === "verdict")
+			feed(Number(head), { type: "verdict", claim: pendingClaims.get(Number(rest[0]))!, verdict: rest[1] as Verdict });
+		else feed(Number(head), parseInput(verb, rest));
 	}
 	return lines.join("\n");
 }
@@ -38,22 +39,22 @@ function createNode(id: number): BaseNode {
 	return new BaseNode(options, { random: () => 0.5, refutes: hasSmallFactor, rules: BASE_RULES });
 }
 
-function inputOf(verb: string, words: readonly string[]): Input {
+function parseInput(verb: string, words: readonly string[]): Input {
 	const number = Number(words[0]);
-	if (verb === "hears") return { type: "message", message: messageOf(words) };
+	if (verb === "hears") return { type: "message", message: parseShortForm(words) };
 	if (verb === "linked" || verb === "unlinked" || verb === "connected") return { type: verb, peer: number };
 	if (verb === "found") return { type: verb, exponent: number };
 	if (verb === "start" || verb === "sleep" || verb === "wake-up" || verb === "reset") return { type: verb };
-	throw new Error(`no input: ${verb}`);
+	throw new Error(`unknown input: ${verb}`);
 }
 
-function messageOf([msg_type, id = "", , by, , via, , ttl, data]: readonly string[]): Message {
+function parseShortForm([msg_type, id = "", , by, , via, , ttl, data]: readonly string[]): Message {
 	const envelope = { msg_id: Number(id.slice(1)), msg_originator: Number(by), msg_forwarder: Number(via), ttl: Number(ttl) };
 	if (msg_type === "PRIME") return { msg_type, ...envelope, data: Number(data) };
 	return { msg_type: msg_type as "PING" | "PONG", ...envelope, data: null };
 }
 
-function show(output: Output): string[] {
+function formatOutput(output: Output): string[] {
 	switch (output.type) {
 		case "send": {
 			const { msg_type, msg_id, msg_originator, msg_forwarder, ttl, data } = output.message;
@@ -78,6 +79,6 @@ function show(output: Output): string[] {
 	}
 }
 
-function state({ primes: { largest }, peers, awake }: BaseNode): string {
+function formatState({ primes: { largest }, peers, awake }: BaseNode): string {
 	return `${awake ? "awake" : "asleep"}, largest ${largest.exponent} by ${largest.finder}, peers ${[...peers.keys()].join(" ") || "none"}`;
 }

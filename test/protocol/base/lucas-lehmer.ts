@@ -1,4 +1,4 @@
-// The arithmetic of a minimal node, in BigInt. It is fast enough for exponents up to some thousands.
+// The arithmetic of a minimal node, in BigInt. It is fast enough for exponents up to a few thousand.
 
 /** The Lucas-Lehmer test: whether 2^exponent - 1 is prime. */
 export function isMersennePrime(exponent: number): boolean {

@@ -7,16 +7,16 @@ describe("the peer list", () => {
 	it("returns exactly the peers that have been silent for too long", async () => {
 		const step = fc.record({
 			id: fc.nat(8),
-			pass: fc.nat(4_000),
-			kind: fc.constantFrom("message-received", "message-received", "remove", "evict"),
+			elapsedMs: fc.nat(4_000),
+			kind: fc.constantFrom("message-received", "message-received", "remove", "wait"),
 		});
 		await fc.assert(
 			fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 				const peers = new Peers();
 				const lastSeenAt = new Map<number, number>();
 				let now = 0;
-				for (const { id, pass, kind } of steps) {
-					now += pass;
+				for (const { id, elapsedMs, kind } of steps) {
+					now += elapsedMs;
 					if (kind === "message-received") {
 						peers.markSeen(now, id, false);
 						lastSeenAt.set(id, now);
@@ -44,7 +44,7 @@ describe("the peer list", () => {
 		expect(peers.stale(32_002, 10_000).map((peer) => peer.id)).toEqual([1, 2]);
 	});
 
-	it("has room for peers that connect themselves, even after a flood of announced ones", () => {
+	it("has room for directly connected peers, even after a flood of indirect ones", () => {
 		const peers = new Peers();
 		for (let id = 0; id < MAX_PEERS + 5; id++) expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
 		for (let id = MAX_PEERS; id < 2 * MAX_PEERS; id++) peers.markSeen(0, id, true);

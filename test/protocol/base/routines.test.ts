@@ -21,7 +21,7 @@ describe("the routines", () => {
 		);
 	});
 
-	it("begin with the search at once if the node does not pause between searches", () => {
+	it("start the search immediately if the node does not pause between searches", () => {
 		const routines = new Routines({ ...TIMING, generateEveryMs: 0 }, () => 0.5);
 		routines.start(1_000);
 		expect(routinesDue(routines, 1_000)).toEqual(["generate"]);
@@ -29,12 +29,12 @@ describe("the routines", () => {
 
 	it("are due once in each period, even if they are called late", async () => {
 		await fc.assert(
-			fc.property(fc.array(fc.double({ min: 0, max: 70_000, noNaN: true }), { maxLength: 50 }), (passes) => {
+			fc.property(fc.array(fc.double({ min: 0, max: 70_000, noNaN: true }), { maxLength: 50 }), (delays) => {
 				const routines = new Routines(TIMING, () => 0.25);
 				routines.start(1.79e12);
 				let now = 1.79e12;
-				for (const pass of passes) {
-					now += pass;
+				for (const delayMs of delays) {
+					now += delayMs;
 					routines.due(now);
 					expect(routines.due(now)).toEqual([]);
 					expect(routines.nextAt).toBeGreaterThan(now);
@@ -42,12 +42,12 @@ describe("the routines", () => {
 				}
 			}),
 		);
-		const beat = new Routines(TIMING, () => 0);
-		beat.start(0);
-		expect(beat.due(300)).toContainEqual({ routine: "evict", lateMs: 300 });
-		expect(beat.due(999)).toEqual([]);
-		expect(beat.due(7_500)).toContainEqual({ routine: "evict", lateMs: 6_500 });
-		expect(beat.due(7_999)).toEqual([]);
-		expect(beat.due(8_000)).toEqual([{ routine: "evict", lateMs: 0 }]);
+		const regular = new Routines(TIMING, () => 0);
+		regular.start(0);
+		expect(regular.due(300)).toContainEqual({ routine: "evict", lateMs: 300 });
+		expect(regular.due(999)).toEqual([]);
+		expect(regular.due(7_500)).toContainEqual({ routine: "evict", lateMs: 6_500 });
+		expect(regular.due(7_999)).toEqual([]);
+		expect(regular.due(8_000)).toEqual([{ routine: "evict", lateMs: 0 }]);
 	});
 });

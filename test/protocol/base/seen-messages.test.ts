@@ -38,7 +38,7 @@ it("a flood from one originator does not displace the messages of others", () =>
 
 it("forgets the oldest originators when there are too many", () => {
 	const seen = new SeenMessages();
-	for (let name = 0; name <= MAX_ORIGINATORS; name++) seen.remember(name, 1);
+	for (let originator = 0; originator <= MAX_ORIGINATORS; originator++) seen.remember(originator, 1);
 	expect(seen.has(0, 1)).toBe(false);
 	expect(seen.has(1, 1)).toBe(true);
 	expect(seen.has(MAX_ORIGINATORS, 1)).toBe(true);

@@ -8,14 +8,14 @@ import { Transport } from "../../../src/net/transport.ts";
 import { hasSmallFactor, isMersennePrime } from "./lucas-lehmer.ts";
 
 /** The node blocks while it tests a claim. Larger exponents would take longer than its peers wait. */
-const TESTABLE = 5_000;
+const MAX_TESTABLE_EXPONENT = 5_000;
 const [id = 5001, ...peers] = process.argv.slice(2).flatMap((ports) => ports.split(",").filter(Boolean).map(Number));
-const everyMs = (name: string, usualMs: number): number => 1_000 * Number(process.env[`GIMPS_NODE_${name}`] ?? usualMs / 1_000);
+const durationFromEnv = (name: string, defaultMs: number): number => 1_000 * Number(process.env[`GIMPS_NODE_${name}`] ?? defaultMs / 1_000);
 const timing = {
 	...TIMING,
-	pingEveryMs: everyMs("PING_EVERY", TIMING.pingEveryMs),
-	evictEveryMs: everyMs("EVICT_EVERY", TIMING.evictEveryMs),
-	staleAfterMs: everyMs("STALE_AFTER", TIMING.staleAfterMs),
+	pingEveryMs: durationFromEnv("PING_EVERY", TIMING.pingEveryMs),
+	evictEveryMs: durationFromEnv("EVICT_EVERY", TIMING.evictEveryMs),
+	staleAfterMs: durationFromEnv("STALE_AFTER", TIMING.staleAfterMs),
 };
 const options = { id, firstMessageId: Date.now(), primeTtl: 2, timing, searches: true, assumedAlive: peers };
 const node = new BaseNode(options, { random: Math.random, refutes: hasSmallFactor, rules: BASE_RULES });
@@ -30,8 +30,9 @@ interface Link {
 }
 const links = new Map<number, Link>();
 const linksTo = (peer: number): Link[] => [...links.values()].filter((link) => link.peer === peer);
-/** Of two links the one that the lower id dialled stays; if one node dialled both, the later one. */
+/** The id of the node that dialled the link. */
 const dialler = ({ dialled, peer }: Link): number => (dialled === null ? peer! : id);
+/** If there are two links to a peer, the one that the lower id dialled is used. If the same node dialled both, the later one is. */
 const activeLinkTo = (peer: number): Link | undefined =>
 	linksTo(peer)
 		.toReversed()
@@ -78,14 +79,14 @@ function receive(link: Link, line: string): void {
 		for (const other of surplus) transport.hangUp(other.link, "one is enough");
 }
 
-/** Passes an input to the node and performs its outputs. answered: the link to which the input belongs. */
-function feed(input: Input, answered?: Link): void {
-	for (const output of node.handle(performance.now(), input)) perform(output, answered);
+/** Passes an input to the node and performs its outputs. Replies to the peer of sourceLink, on which the input arrived, use that link. */
+function feed(input: Input, sourceLink?: Link): void {
+	for (const output of node.handle(performance.now(), input)) perform(output, sourceLink);
 }
 
-function perform(output: Output, answered?: Link): void {
+function perform(output: Output, sourceLink?: Link): void {
 	if (output.type === "send") {
-		const to = output.to.map((peer) => (peer === answered?.peer ? answered : activeLinkTo(peer))?.link ?? -1);
+		const to = output.to.map((peer) => (peer === sourceLink?.peer ? sourceLink : activeLinkTo(peer))?.link ?? -1);
 		transport.send(to, output.message);
 	} else if (output.type === "learned") addresses.add(output.message.msg_originator_addr ?? `127.0.0.1:${output.message.msg_originator}`);
 	else if (output.type === "runs" && output.routine === "evict") {
@@ -93,15 +94,15 @@ function perform(output: Output, answered?: Link): void {
 			if (performance.now() - lastSeenAt > (peer === null ? 10_000 : timing.staleAfterMs)) transport.hangUp(link, "silent");
 	} else if (output.type === "check") {
 		const { claim } = output;
-		const test = (): Verdict => (claim.data > TESTABLE ? "unverified" : isMersennePrime(claim.data) ? "prime" : "composite");
+		const test = (): Verdict => (claim.data > MAX_TESTABLE_EXPONENT ? "unverified" : isMersennePrime(claim.data) ? "prime" : "composite");
 		setImmediate(() => feed({ type: "verdict", claim, verdict: test() }));
 	} else if (output.type === "search") {
 		// Tests one exponent at a time, so that the node can answer its peers in between.
-		const look = (exponent: number): void => {
+		const searchFrom = (exponent: number): void => {
 			if (isMersennePrime(exponent)) feed({ type: "found", exponent });
-			else setImmediate(look, exponent + 1);
+			else setImmediate(searchFrom, exponent + 1);
 		};
-		setImmediate(look, output.above + 1);
+		setImmediate(searchFrom, output.above + 1);
 	}
 }
 

@@ -9,9 +9,9 @@ import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 import { Node } from "../../../src/protocol/node.ts";
 import { TIMING } from "../../../src/protocol/base/routines.ts";
 
-const [TRUE_LINK, FALSE_LINK] = [1, 2];
+const [DIRECT_LINK, ATTACKER_LINK] = [1, 2];
 
-/** A node whose signatures are made and checked at once. */
+/** A node whose signatures are created and verified synchronously. */
 class Party {
 	readonly id: number;
 	readonly key: string;
@@ -61,13 +61,13 @@ it.for([
 	[5_001, 5_002],
 	[5_002, 5_001],
 ])("an attacker that forwards the proofs of %i and %i does not get their link", ([dialler, listener]) => {
-	const waiting: (() => void)[] = [];
+	const inFlight: (() => void)[] = [];
 	const parties: Party[] = [];
 	// Both links forward every message unchanged.
 	const forwardFrom = (index: number) => (link: number, message: AnyMessage) =>
-		waiting.push(() => parties[1 - index]!.receive(link, message));
-	const settle = (): void => {
-		for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) next();
+		inFlight.push(() => parties[1 - index]!.receive(link, message));
+	const deliverAll = (): void => {
+		for (let next = inFlight.shift(); next !== undefined; next = inFlight.shift()) next();
 	};
 	const [one, other] = [new Party(dialler!, forwardFrom(0)), new Party(listener!, forwardFrom(1))];
 	parties.push(one, other);
@@ -80,14 +80,14 @@ it.for([
 			to.receive(link, { msg_type: "PING", ...envelope, data: null });
 			to.receive(link, { msg_type: "HAVE", ...envelope, data: { heads: [], forks: [] } });
 		}
-		settle();
+		deliverAll();
 	};
-	other.open(TRUE_LINK, "accepted");
-	one.open(TRUE_LINK, "dialled");
-	greet(TRUE_LINK);
-	for (const party of parties) party.open(FALSE_LINK, "accepted");
-	greet(FALSE_LINK);
-	expect([one.linkTo(other.id), other.linkTo(one.id)]).toEqual([TRUE_LINK, TRUE_LINK]);
+	other.open(DIRECT_LINK, "accepted");
+	one.open(DIRECT_LINK, "dialled");
+	greet(DIRECT_LINK);
+	for (const party of parties) party.open(ATTACKER_LINK, "accepted");
+	greet(ATTACKER_LINK);
+	expect([one.linkTo(other.id), other.linkTo(one.id)]).toEqual([DIRECT_LINK, DIRECT_LINK]);
 });
 
 it("derives the same id from a key as released nodes do, including their rounding", () => {

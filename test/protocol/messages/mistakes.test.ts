@@ -1,4 +1,4 @@
-// Tests the hints for typical mistakes of programs in other languages. They appear in the log, so their exact wording is public.
+// Tests the hints for typical mistakes of nodes written in other languages. They appear in the log, so their exact wording is public.
 import { expect, it } from "vitest";
 import { mistakeIn, mistakeInRest, parseMessage } from "../../../src/protocol/messages/parse.ts";
 

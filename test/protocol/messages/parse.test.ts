@@ -7,24 +7,24 @@ import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 const PRIME = { msg_type: "PRIME", msg_id: 41, msg_forwarder: 5002, msg_originator: 5001, ttl: 1, data: 521 };
 const PING = { msg_type: "PING", msg_id: 7, msg_forwarder: 5001, msg_originator: 5001, ttl: 0, data: null };
 
-const count = fc.maxSafeNat();
+const safeInteger = fc.maxSafeNat();
 const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 	fc
-		.record({ msg_type: fc.constantFrom("PING" as const, "PONG" as const), id: count, node: count, ttl: fc.nat(MAX_VALID_TTL) })
-		.map((made) => ({
-			msg_type: made.msg_type,
-			msg_id: made.id,
-			msg_forwarder: made.node,
-			msg_originator: made.node,
-			ttl: made.ttl,
+		.record({ msg_type: fc.constantFrom("PING" as const, "PONG" as const), id: safeInteger, node: safeInteger, ttl: fc.nat(MAX_VALID_TTL) })
+		.map((fields) => ({
+			msg_type: fields.msg_type,
+			msg_id: fields.id,
+			msg_forwarder: fields.node,
+			msg_originator: fields.node,
+			ttl: fields.ttl,
 			data: null,
 		})),
 	fc.record(
 		{
 			msg_type: fc.constant("PRIME" as const),
-			msg_id: count,
-			msg_forwarder: count,
-			msg_originator: count,
+			msg_id: safeInteger,
+			msg_forwarder: safeInteger,
+			msg_originator: safeInteger,
 			ttl: fc.nat(MAX_VALID_TTL),
 			data: fc.integer({ min: 2, max: Number.MAX_SAFE_INTEGER }),
 			msg_originator_addr: fc.string({ maxLength: MAX_ADDRESS_LENGTH }),
@@ -33,7 +33,7 @@ const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 	),
 );
 
-function fault(line: string): unknown {
+function violationOf(line: string): unknown {
 	const received = parseMessage(line);
 	return received.kind === "fault" ? received.fault : received;
 }
@@ -79,25 +79,25 @@ describe("a line", () => {
 	});
 
 	it.each(["", " ", "{", "nul", "{'a':1}", "{}x", "\u0000", '{"msg_id":1,}', "NaN", '{"a":"\\x"}'])("%j is not JSON", (line) => {
-		expect(fault(line)).toEqual({ code: "not-json" });
+		expect(violationOf(line)).toEqual({ code: "not-json" });
 	});
 
 	it.each(["null", "[]", "5", '"PING"', "true", "[{}]"])("%s is not an object", (line) => {
-		expect(fault(line)).toEqual({ code: "not-an-object" });
+		expect(violationOf(line)).toEqual({ code: "not-an-object" });
 	});
 
 	it("is invalid if it contains deep nesting beside a valid message", () => {
 		const shortest = { ...PING, msg_id: 0, msg_forwarder: 0, msg_originator: 0 };
 		const withNesting = (depth: number) => JSON.stringify(shortest).replace("{", `{"":${"[".repeat(depth)}${"]".repeat(depth)},`);
-		expect(fault(withNesting(16))).toEqual({ code: "too-deep" });
+		expect(violationOf(withNesting(16))).toEqual({ code: "too-deep" });
 		expect(parseMessage(withNesting(15))).toEqual({ kind: "message", message: shortest });
 	});
 
 	it("that is nested too deeply is not even parsed", () => {
-		expect(fault("[".repeat(100_000))).toEqual({ code: "too-deep" });
-		expect(fault(`{"a":`.repeat(17))).toEqual({ code: "too-deep" });
-		expect(fault(`{"a":${"[".repeat(15)}${"]".repeat(15)}}`)).toEqual({ code: "bad-field", field: "msg_type" });
-		expect(fault(`{"a":"${"[".repeat(50)}\\"[","b":[],"c":{}}`)).toEqual({ code: "bad-field", field: "msg_type" });
+		expect(violationOf("[".repeat(100_000))).toEqual({ code: "too-deep" });
+		expect(violationOf(`{"a":`.repeat(17))).toEqual({ code: "too-deep" });
+		expect(violationOf(`{"a":${"[".repeat(15)}${"]".repeat(15)}}`)).toEqual({ code: "bad-field", field: "msg_type" });
+		expect(violationOf(`{"a":"${"[".repeat(50)}\\"[","b":[],"c":{}}`)).toEqual({ code: "bad-field", field: "msg_type" });
 	});
 
 	it.each([
@@ -117,16 +117,16 @@ describe("a line", () => {
 		["msg_originator_addr", null],
 		["msg_originator_addr", "a".repeat(MAX_ADDRESS_LENGTH + 1)],
 	])("with %s %j is invalid", (field, value) => {
-		expect(fault(JSON.stringify({ ...PRIME, [field]: value }))).toEqual({ code: "bad-field", field });
+		expect(violationOf(JSON.stringify({ ...PRIME, [field]: value }))).toEqual({ code: "bad-field", field });
 	});
 
 	it.each(["9007199254740993", "1e999", "-1", "1e400", "5.5"])("with the number %s is invalid", (number) => {
-		expect(fault(JSON.stringify(PRIME).replace("521", number))).toEqual({ code: "bad-field", field: "data" });
+		expect(violationOf(JSON.stringify(PRIME).replace("521", number))).toEqual({ code: "bad-field", field: "data" });
 	});
 
 	it("with a PING is invalid if it has data or another originator", () => {
-		expect(fault(JSON.stringify({ ...PING, data: 3 }))).toEqual({ code: "bad-field", field: "data" });
-		expect(fault(JSON.stringify({ ...PING, msg_originator: 5002 }))).toEqual({ code: "bad-field", field: "msg_originator" });
+		expect(violationOf(JSON.stringify({ ...PING, data: 3 }))).toEqual({ code: "bad-field", field: "data" });
+		expect(violationOf(JSON.stringify({ ...PING, msg_originator: 5002 }))).toEqual({ code: "bad-field", field: "msg_originator" });
 	});
 
 	it("of unknown type needs only a forwarder; a long type is shortened", () => {

@@ -3,17 +3,19 @@ import { expect, it } from "vitest";
 import type { JournalsOutput } from "../../../src/search/journals/journals.ts";
 import { HAVE_RATE } from "../../../src/protocol/limits.ts";
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
-import { JournalsUnderTest, batchOf, messagesIn } from "./played-partner.ts";
+import { JournalsUnderTest, batchOf, messagesIn } from "./journals-under-test.ts";
 
 it("a new batch is stored and announced to the partners that have not announced it themselves", () => {
 	const node = new JournalsUnderTest();
-	node.deliverBatches();
-	const giver = node.connect(1);
+	node.deliverOnRequest();
+	const source = node.connect(1);
 	node.connect(2);
-	node.announce(giver, ["other"], 3);
-	node.pass(5_000);
-	expect(node.all("batch").map(({ batch, link }) => [batch.key, batch.seq, link])).toEqual([1, 2, 3].map((seq) => ["other", seq, 1]));
-	expect(node.all("store").flatMap(({ change }) => change.batches ?? [])).toHaveLength(3);
+	node.announce(source, ["other"], 3);
+	node.advance(5_000);
+	expect(node.outputsOfType("batch").map(({ batch, link }) => [batch.key, batch.seq, link])).toEqual(
+		[1, 2, 3].map((seq) => ["other", seq, 1]),
+	);
+	expect(node.outputsOfType("store").flatMap(({ change }) => change.batches ?? [])).toHaveLength(3);
 	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.heads.some(([key]) => key === "other"));
 	expect(announcements.map(({ to }) => to.map(({ link }) => link))).toEqual([[2]]);
 });
@@ -21,10 +23,10 @@ it("a new batch is stored and announced to the partners that have not announced 
 /** The outputs for a signed batch whose text has this length. */
 function outcomeOf(bytes: number): JournalsOutput["type"][] {
 	const node = new JournalsUnderTest();
-	node.deliverBatches();
+	node.deliverOnRequest();
 	node.batchBytes = bytes;
 	node.announce(node.connect(1), ["other"]);
-	return node.pass(1_000).map(({ type }) => type);
+	return node.advance(1_000).map(({ type }) => type);
 }
 
 it("a batch that is too long to be forwarded is rejected, even if its signature is valid", () => {
@@ -38,11 +40,11 @@ it("batches of a rejected key are neither requested nor accepted", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);
 	node.announce(partner, ["liar"], 3);
-	expect(messagesIn(node.pass(1_000), "WANT")).toHaveLength(1);
-	node.do(() => node.journals.setTrust(node.journals.admit(node.now, "liar")!, "rejected"));
+	expect(messagesIn(node.advance(1_000), "WANT")).toHaveLength(1);
+	node.run(() => node.journals.setTrust(node.journals.admit(node.now, "liar")!, "rejected"));
 	node.deliver(partner, [batchOf("liar", 1)]);
 	node.announce(partner, ["liar"], 4);
-	expect([messagesIn(node.pass(30_000), "WANT"), node.all("batch")]).toEqual([[], []]);
+	expect([messagesIn(node.advance(30_000), "WANT"), node.outputsOfType("batch")]).toEqual([[], []]);
 });
 
 it("many forked keys are announced in one message", () => {
@@ -51,11 +53,11 @@ it("many forked keys are announced in one message", () => {
 	const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 	node.announce(partner, [], 0, keys);
 	for (const key of keys) {
-		const batches = ["one", "other"].map((word) => ({ ...batchOf(key, 1), records: [[300_007, word] as const] }));
+		const batches = ["one", "other"].map((content) => ({ ...batchOf(key, 1), records: [[300_007, content] as const] }));
 		node.deliver(partner, batches);
 	}
-	expect(node.all("forked").map(({ journal }) => journal.key)).toEqual(keys);
-	node.pass(10_000);
+	expect(node.outputsOfType("forked").map(({ journal }) => journal.key)).toEqual(keys);
+	node.advance(10_000);
 	// A HAVE with a checksum is a comparison, which names the forks too.
 	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.sum === undefined && data.forks.length > 0);
 	expect(announcements.map(({ data }) => data.forks)).toEqual([keys]);
@@ -65,12 +67,12 @@ it("a node whose own key is forked writes no more batches under it", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);
 	node.announce(partner, [], 0, ["own"]);
-	const batches = ["one", "other"].map((word) => ({ ...batchOf("own", 1), records: [[300_007, word] as const] }));
+	const batches = ["one", "other"].map((content) => ({ ...batchOf("own", 1), records: [[300_007, content] as const] }));
 	node.deliver(partner, batches);
-	node.do(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
-	node.do(() => node.journals.writer.write(node.now));
-	node.pass(60_000);
-	expect([node.journals.forks.has("own"), node.signed]).toEqual([true, 0]);
+	node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
+	node.run(() => node.journals.writer.write(node.now));
+	node.advance(60_000);
+	expect([node.journals.forks.has("own"), node.signedCount]).toEqual([true, 0]);
 });
 
 it("at the end of a search a node sends its final checksum, and earlier ones no more often than partners accept them", () => {
@@ -78,12 +80,12 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	node.connect(1);
 	const batches = 500;
 	for (let batch = 0; batch < batches; batch++) {
-		node.do(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
-		node.do(() => node.journals.writer.write(node.now));
-		node.do(() => node.journals.announcer.onRangeResolved(node.now));
-		node.pass(10);
+		node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
+		node.run(() => node.journals.writer.write(node.now));
+		node.run(() => node.journals.announcer.onRangeResolved(node.now));
+		node.advance(10);
 	}
-	node.pass(1_000);
+	node.advance(1_000);
 	const sums = messagesIn(node.outputs, "HAVE").flatMap(({ data }) => data.sum ?? []);
 	expect(sums.at(-1)).toBe(node.journals.table.checksum);
 	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.perSecond * batches * 10) / 1_000 + 5);

@@ -3,57 +3,57 @@ import { expect, test } from "vitest";
 import type { Journal, TrustLevel } from "../../../src/search/shared/events.ts";
 import { MAX_JOURNALS } from "../../../src/search/limits.ts";
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
-import { JournalsUnderTest, messagesIn } from "./played-partner.ts";
+import { JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 
 const HOUR_S = 3_600;
 const MIB = 2 ** 20;
 const ENDLESS = 1_000_000;
 
-/** A node with a partner that delivers as many batches of the greatest length as are requested. */
-class Flooded extends JournalsUnderTest {
+/** A node with a partner that delivers as many maximum-size batches as are requested. */
+class FloodedNode extends JournalsUnderTest {
 	readonly partner;
 
 	constructor() {
 		super();
 		this.batchBytes = MAX_BATCH_BYTES;
-		this.deliverBatches();
+		this.deliverOnRequest();
 		this.partner = this.connect(1);
 	}
 
 	admit(key: string): Journal {
-		this.do(() => void this.journals.admit(this.now, key));
+		this.run(() => void this.journals.admit(this.now, key));
 		return this.journals.table.find(key)!;
 	}
 
 	trust(key: string, level: TrustLevel): void {
 		const journal = this.admit(key);
-		if (journal.trust !== level) this.do(() => this.journals.setTrust(journal, level));
+		if (journal.trust !== level) this.run(() => this.journals.setTrust(journal, level));
 	}
 
 	/** The partner announces endless journals of these keys for this time. Returns the bytes that are stored of each. */
 	flood(keys: readonly string[], seconds: number, everySeconds = 10): number[] {
 		for (const end = this.now + seconds * 1_000; this.now < end;) {
 			this.announce(this.partner, keys, ENDLESS);
-			this.pass(everySeconds * 1_000, everySeconds * 1_000);
+			this.advance(everySeconds * 1_000, everySeconds * 1_000);
 		}
 		return keys.map((key) => this.journals.table.find(key)?.bytes ?? 0);
 	}
 }
 
 test("the journal of a trusted key may quickly reach a million records, and then grows only as fast as a node can test", () => {
-	const node = new Flooded();
+	const node = new FloodedNode();
 	node.trust("trusted", "trusted");
-	const quickly = node.flood(["trusted"], 10)[0]!;
-	// A million records have some 64 bytes each, and a batch with a single one has about 256.
-	expect(quickly).toBeGreaterThanOrEqual(64 * MIB);
-	const bytesEachSecond = (node.flood(["trusted"], HOUR_S)[0]! - quickly) / HOUR_S;
-	expect(bytesEachSecond).toBeGreaterThan(128);
-	expect(bytesEachSecond).toBeLessThan(300);
-	expect(node.flood(["untrusted"], HOUR_S)[0]).toBeLessThan(quickly / 2);
+	const burstBytes = node.flood(["trusted"], 10)[0]!;
+	// A record takes about 64 bytes, and a batch with a single record about 256.
+	expect(burstBytes).toBeGreaterThanOrEqual(64 * MIB);
+	const bytesPerSecond = (node.flood(["trusted"], HOUR_S)[0]! - burstBytes) / HOUR_S;
+	expect(bytesPerSecond).toBeGreaterThan(128);
+	expect(bytesPerSecond).toBeLessThan(300);
+	expect(node.flood(["untrusted"], HOUR_S)[0]).toBeLessThan(burstBytes / 2);
 });
 
-test("the journals of many trusted keys stay within a common limit, and each of them can still grow", () => {
-	const node = new Flooded();
+test("the journals of many trusted keys stay within a shared limit, and each of them can still grow", () => {
+	const node = new FloodedNode();
 	const keys = Array.from({ length: 20 }, (_, index) => `trusted ${index}`);
 	for (const key of keys) node.trust(key, "trusted");
 	const bytes = keys.flatMap((key) => node.flood([key], HOUR_S, 60));
@@ -63,40 +63,40 @@ test("the journals of many trusted keys stay within a common limit, and each of 
 });
 
 test("to make room for new keys, journals of rejected keys are deleted first, then unconfirmed ones, and never those of trusted keys", () => {
-	const node = new Flooded();
+	const node = new FloodedNode();
 	const levels = ["rejected", "untrusted", "confirmed", "trusted"] as const;
 	for (const level of levels)
 		for (let index = 0; index < MAX_JOURNALS / 5; index++) node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
-	const isHere = (key: string): boolean => node.journals.table.find(key) !== undefined;
-	const left = (): number[] =>
-		levels.map((level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isHere).length);
-	const isTrustedLeft = (): boolean => isHere("trusted 0");
+	const isStored = (key: string): boolean => node.journals.table.find(key) !== undefined;
+	const remaining = (): number[] =>
+		levels.map((level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isStored).length);
+	const isTrustedLeft = (): boolean => isStored("trusted 0");
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`new ${index}`);
-	const [rejected, untrusted, confirmed] = left();
+	const [rejected, untrusted, confirmed] = remaining();
 	expect(rejected).toBeLessThan(MAX_JOURNALS / 5);
 	expect([untrusted, confirmed, isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5, true]);
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`newer ${index}`);
-	expect(left()[0]).toBe(0);
-	expect([left()[2], isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, true]);
+	expect(remaining()[0]).toBe(0);
+	expect([remaining()[2], isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, true]);
 	expect(node.journals.table.size).toBeLessThanOrEqual(MAX_JOURNALS);
 	// Each deletion is reported once, so that the search and the database delete the journal too.
-	const gone = node.all("deleted").flatMap(({ journals }) => journals.map(({ key }) => key));
-	expect(new Set(gone).size).toBe(gone.length);
-	expect(node.all("store").flatMap(({ change }) => change.dropKeys ?? [])).toEqual(gone);
+	const deleted = node.outputsOfType("deleted").flatMap(({ journals }) => journals.map(({ key }) => key));
+	expect(new Set(deleted).size).toBe(deleted.length);
+	expect(node.outputsOfType("store").flatMap(({ change }) => change.dropKeys ?? [])).toEqual(deleted);
 });
 
-test("the journals of untrusted keys stay within a common limit, and a deleted one is fetched again only when it has new batches", () => {
-	const node = new Flooded();
+test("the journals of untrusted keys stay within a shared limit, and a deleted one is fetched again only when it has new batches", () => {
+	const node = new FloodedNode();
 	const keys = Array.from({ length: 40 }, (_, index) => `untrusted ${index}`);
 	node.flood(keys, 60);
-	const held = (): number => keys.reduce((sum, key) => sum + (node.journals.table.find(key)?.bytes ?? 0), 0);
-	expect(held()).toBeLessThanOrEqual(64 * MIB);
-	expect(held()).toBeGreaterThan(32 * MIB);
-	const gone = node.all("deleted").flatMap(({ journals }) => journals);
-	const { key, seq } = gone.findLast((journal) => node.journals.table.find(journal.key) === undefined)!;
-	const isAskedFor = (upTo: number): boolean => {
+	const storedBytes = (): number => keys.reduce((sum, key) => sum + (node.journals.table.find(key)?.bytes ?? 0), 0);
+	expect(storedBytes()).toBeLessThanOrEqual(64 * MIB);
+	expect(storedBytes()).toBeGreaterThan(32 * MIB);
+	const deleted = node.outputsOfType("deleted").flatMap(({ journals }) => journals);
+	const { key, seq } = deleted.findLast((journal) => node.journals.table.find(journal.key) === undefined)!;
+	const isRequested = (upTo: number): boolean => {
 		node.announce(node.partner, [key], upTo);
-		return messagesIn(node.pass(1_000), "WANT").length > 0;
+		return messagesIn(node.advance(1_000), "WANT").length > 0;
 	};
-	expect([isAskedFor(seq), isAskedFor(seq + 1)]).toEqual([false, true]);
+	expect([isRequested(seq), isRequested(seq + 1)]).toEqual([false, true]);
 });

@@ -7,10 +7,10 @@ import { MAX_BATCHES_PER_WANT, MAX_WANTS_PER_MESSAGE } from "../../../src/search
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
 import type { BatchesRead } from "../../../src/search/shared/events.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
-import { answering, batchOf, messagesIn } from "./played-partner.ts";
+import { fakeAsk, batchOf, messagesIn } from "./journals-under-test.ts";
 
-/** The most that one message can request: 16 MB if the batches have the greatest length. */
-const GREEDY: readonly Want[] = Array.from({ length: MAX_WANTS_PER_MESSAGE }, (_, journal) => [
+/** The most that one message can request: 16 MB if the batches have the maximum size. */
+const MAX_REQUEST: readonly Want[] = Array.from({ length: MAX_WANTS_PER_MESSAGE }, (_, journal) => [
 	`journal ${journal}`,
 	1,
 	MAX_BATCHES_PER_WANT,
@@ -21,21 +21,21 @@ class ServerUnderTest {
 	readonly clock = new Clock();
 	readonly #journals: Journals;
 	/** How many batches were sent on each link. */
-	readonly given = new Map<number, number>();
-	/** The links that receive what is sent. The others are blocked. */
-	readonly #taking: ReadonlySet<number>;
+	readonly sent = new Map<number, number>();
+	/** The links whose partners read what is sent. The others never drain. */
+	readonly #readingLinks: ReadonlySet<number>;
 
-	constructor(links: number, taking: readonly number[]) {
-		this.#taking = new Set(taking);
+	constructor(links: number, readingLinks: readonly number[]) {
+		this.#readingLinks = new Set(readingLinks);
 		this.#journals = new Journals("own", {
 			random: () => 0,
 			sign: () => "",
 			hash: () => "",
 			isConfirmed: () => false,
-			ask: answering({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.after(READ_MS, () => answer(this.clock.now))),
+			ask: fakeAsk({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.after(READ_MS, () => answer(this.clock.now))),
 			emit: (output) => this.#perform(output),
 		});
-		const journals = GREEDY.map(([key]) => ({
+		const journals = MAX_REQUEST.map(([key]) => ({
 			key,
 			seq: MAX_BATCHES_PER_WANT,
 			hash: "hash",
@@ -50,57 +50,57 @@ class ServerUnderTest {
 	}
 
 	/** How many batches the link has received. */
-	of(link: number): number {
-		return this.given.get(link) ?? 0;
+	sentTo(link: number): number {
+		return this.sent.get(link) ?? 0;
 	}
 
-	/** These links request batches without pause. The journals are woken four times a second. */
-	run(forMs: number, asking: readonly number[] = []): void {
+	/** Advances the clock. Four times a second the given links request batches, and the timer of the journals fires. */
+	run(forMs: number, requesting: readonly number[] = []): void {
 		const { clock } = this;
 		for (const end = clock.now + forMs; clock.now < end; clock.runUntil(Math.min(end, clock.now + 250))) {
-			for (const link of asking) this.ask(link, GREEDY);
+			for (const link of requesting) this.ask(link, MAX_REQUEST);
 			this.#journals.onTimer(clock.now);
 		}
 	}
 
 	#perform(output: JournalsOutput): void {
-		for (const { to, data } of messagesIn([output], "RESULT")) this.given.set(to[0]!.link, this.of(to[0]!.link) + data.length);
-		if (output.type === "await-drain" && this.#taking.has(output.link))
+		for (const { to, data } of messagesIn([output], "RESULT")) this.sent.set(to[0]!.link, this.sentTo(to[0]!.link) + data.length);
+		if (output.type === "await-drain" && this.#readingLinks.has(output.link))
 			this.clock.after(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
 	}
 }
 
-/** A message has room for only one batch of the greatest length. */
+/** A message has room for only one maximum-size batch. */
 function read([want, ...others]: readonly Want[]): BatchesRead & { readonly type: "batches-read" } {
 	const [key, seq, batches] = want!;
-	const left: readonly Want[] = batches === 1 ? others : [[key, seq + 1, batches - 1], ...others];
-	return { type: "batches-read", batches: [batchOf(key, seq)], bytes: MAX_BATCH_BYTES, remaining: left };
+	const remaining: readonly Want[] = batches === 1 ? others : [[key, seq + 1, batches - 1], ...others];
+	return { type: "batches-read", batches: [batchOf(key, seq)], bytes: MAX_BATCH_BYTES, remaining };
 }
 
 it("a partner that requests 16 MB gets one message, and the next one only after it has received that", () => {
 	const server = new ServerUnderTest(2, [2]);
-	for (const link of [1, 2]) server.ask(link, GREEDY);
+	for (const link of [1, 2]) server.ask(link, MAX_REQUEST);
 	server.run(1_000);
-	expect([server.of(1), server.of(2)]).toEqual([1, MAX_WANTS_PER_MESSAGE * MAX_BATCHES_PER_WANT]);
+	expect([server.sentTo(1), server.sentTo(2)]).toEqual([1, MAX_WANTS_PER_MESSAGE * MAX_BATCHES_PER_WANT]);
 });
 
-it("a partner gets a batch in its turn, even if others request batches without end", () => {
+it("a partner gets a batch in its turn, even if others request batches continuously", () => {
 	const flooding = Array.from({ length: 20 }, (_, index) => index + 2);
 	const server = new ServerUnderTest(21, flooding);
 	server.run(10_000, flooding);
 	server.ask(1, [["journal 1", 1, 1]]);
-	const before = flooding.map((link) => server.of(link));
-	while (server.of(1) === 0) server.run(READ_MS);
-	for (const [index, link] of flooding.entries()) expect(server.of(link) - before[index]!).toBeLessThanOrEqual(1);
+	const before = flooding.map((link) => server.sentTo(link));
+	while (server.sentTo(1) === 0) server.run(READ_MS);
+	for (const [index, link] of flooding.entries()) expect(server.sentTo(link) - before[index]!).toBeLessThanOrEqual(1);
 });
 
 it("after a burst, all partners together are served at a limited rate", () => {
-	const asking = [1, 2, 3];
-	const server = new ServerUnderTest(3, asking);
+	const requesting = [1, 2, 3];
+	const server = new ServerUnderTest(3, requesting);
 	let before = 0;
 	const [first, second, third] = Array.from({ length: 3 }, () => {
-		server.run(10_000, asking);
-		const batches = asking.map((link) => server.of(link));
+		server.run(10_000, requesting);
+		const batches = requesting.map((link) => server.sentTo(link));
 		expect(Math.min(...batches)).toBeGreaterThan(0.9 * Math.max(...batches));
 		const all = batches.reduce((sum, each) => sum + each, 0);
 		const sent = all - before;

@@ -24,11 +24,11 @@ function proved(res64: string): ResultRecord {
 
 /** Adds records in this order. Returns the effect of the last one. Keys 1 to 5 are trusted, the others are not. 1 is the node's own key. */
 function after(...records: readonly (readonly [key: number, record: ResultRecord])[]): { readonly effect: Effect; readonly state: string } {
-	const known = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
-	for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
+	const knowledge = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
+	for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
 	let effect = DUPLICATE;
-	for (const [key, record] of records) effect = known.add(key, record);
-	return { effect, state: known.state(P) };
+	for (const [key, record] of records) effect = knowledge.add(key, record);
+	return { effect, state: knowledge.state(P) };
 }
 
 const none = { agrees: [], contradicts: [], wrongKeys: [] };
@@ -99,40 +99,40 @@ describe("a new record", () => {
 	});
 
 	it("of an exponent that is not prime is irrelevant", () => {
-		const known = new Knowledge({});
-		known.setTrusted(1, true);
-		expect(known.add(1, { kind: "LL", exponent: 9_687, res64: RIGHT, shift: 0 }).type).toBe("irrelevant");
-		expect(known.state(9_687)).toBe("none");
+		const knowledge = new Knowledge({});
+		knowledge.setTrusted(1, true);
+		expect(knowledge.add(1, { kind: "LL", exponent: 9_687, res64: RIGHT, shift: 0 }).type).toBe("irrelevant");
+		expect(knowledge.state(9_687)).toBe("none");
 	});
 
 	it("can decide a dispute once its key becomes trusted", () => {
-		const known = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
-		known.setTrusted(1, true);
-		known.setTrusted(2, true);
-		known.add(1, ll(RIGHT));
-		known.add(2, ll(WRONG));
-		known.add(6, ll(RIGHT));
-		expect(known.state(P)).toBe("disputed");
-		expect(known.setTrusted(6, true)).toEqual([2]);
-		expect(known.state(P)).toBe("double-checked");
-		expect(known.setTrusted(2, false)).toEqual([2]);
+		const knowledge = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
+		knowledge.setTrusted(1, true);
+		knowledge.setTrusted(2, true);
+		knowledge.add(1, ll(RIGHT));
+		knowledge.add(2, ll(WRONG));
+		knowledge.add(6, ll(RIGHT));
+		expect(knowledge.state(P)).toBe("disputed");
+		expect(knowledge.setTrusted(6, true)).toEqual([2]);
+		expect(knowledge.state(P)).toBe("double-checked");
+		expect(knowledge.setTrusted(2, false)).toEqual([2]);
 	});
 
 	it("is not stored if its key already has two other residues for the exponent", () => {
-		const known = new Knowledge({});
-		for (let time = 0; time < 1_000; time++) known.add(1, ll(String(time).padStart(16, "0")));
-		expect(known.size.records).toBe(2);
-		expect(known.records(P).map(({ res64 }) => res64)).toEqual(["0000000000000000", "0000000000000001"]);
+		const knowledge = new Knowledge({});
+		for (let time = 0; time < 1_000; time++) knowledge.add(1, ll(String(time).padStart(16, "0")));
+		expect(knowledge.size.records).toBe(2);
+		expect(knowledge.records(P).map(({ res64 }) => res64)).toEqual(["0000000000000000", "0000000000000001"]);
 	});
 });
 
-describe("a node that can test the exponent soon", () => {
+describe("a node for which a test is short", () => {
 	const OWN = 5;
 	const evaluated = (...records: readonly (readonly [key: number, res64: string])[]): unknown => {
-		const known = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => true } });
-		for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
-		const effects = records.map(([key, res64]) => known.add(key, ll(res64)));
-		return [known.state(P), effects.at(-1)?.wrongKeys];
+		const knowledge = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => true } });
+		for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
+		const effects = records.map(([key, res64]) => knowledge.add(key, ll(res64)));
+		return [knowledge.state(P), effects.at(-1)?.wrongKeys];
 	};
 
 	it("rejects a key only if its own test and another key contradict it", () => {
@@ -149,10 +149,10 @@ describe("a node that can test the exponent soon", () => {
 describe("a node for which a test would take long", () => {
 	const OWN = 5;
 	const evaluated = (...records: readonly (readonly [key: number, record: ResultRecord])[]): readonly [string, unknown] => {
-		const known = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => false } });
-		for (let key = 1; key <= 5; key++) known.setTrusted(key, true);
-		const effects = records.map(([key, record]) => known.add(key, record));
-		return [known.state(P), effects.at(-1)?.wrongKeys];
+		const knowledge = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => false } });
+		for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
+		const effects = records.map(([key, record]) => knowledge.add(key, record));
+		return [knowledge.state(P), effects.at(-1)?.wrongKeys];
 	};
 
 	it("regards agreeing results as one test, unless one of the keys has checked a proof", () => {

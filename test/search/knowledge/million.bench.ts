@@ -28,22 +28,22 @@ console.log(`${knowledge.size.records} records in ${(bytes / 1e6).toFixed(1)} MB
 timed("find the lowest open exponent", () => knowledge.frontier);
 console.log(`${knowledge.frontier}; ${(knowledge.size.bytes / 1e6).toFixed(1)} MB`);
 
-timed(`find the first ${OPEN_BLOCKS} open cells`, () => {
+timed(`find the first ${OPEN_BLOCKS} open blocks`, () => {
 	while (knowledge.openBlocks(OPEN_BLOCKS, () => false).length < OPEN_BLOCKS);
 });
-const blocks = timed(`open cells, ${OPEN_BLOCKS} of them`, () => knowledge.openBlocks(OPEN_BLOCKS, () => false), 20);
+const blocks = timed(`open blocks, ${OPEN_BLOCKS} of them`, () => knowledge.openBlocks(OPEN_BLOCKS, () => false), 20);
 const taken = new Set(blocks.map(({ start }) => start));
-timed(`open cells, 8 behind ${OPEN_BLOCKS} that are skipped`, () => knowledge.openBlocks(8, (start) => taken.has(start)), 20);
+timed(`open blocks, 8 behind ${OPEN_BLOCKS} that are skipped`, () => knowledge.openBlocks(8, (start) => taken.has(start)), 20);
 const open = blocks.flatMap((block) => block.open);
-timed("add a page of 400 records near the frontier", () => {
+timed("add a batch of 400 records near the frontier", () => {
 	for (let row = 0; row < 400; row++) knowledge.add(0, { kind: "LL", exponent: open[row * 7]!, res64: "0123456789ABCDEF", shift: 0 });
 });
 timed("frontier", () => knowledge.frontier, 1_000);
 
 const log = Array.from({ length: 201 }, (_, index) => 100 * 1e6 ** (index / 200));
 const linear = Array.from({ length: 201 }, (_, index) => 100 + index * 499_999.5);
-timed("strip of 200 columns from 100 to 100 million, by logarithm", () => knowledge.states.strip(log), 20);
-timed("strip of 200 columns from 100 to 100 million, evenly", () => knowledge.states.strip(linear), 20);
+timed("strip of 200 columns from 100 to 100 million, log scale", () => knowledge.states.strip(log), 20);
+timed("strip of 200 columns from 100 to 100 million, linear scale", () => knowledge.states.strip(linear), 20);
 timed("gaps", () => knowledge.gaps(20), 20);
 timed("distrust a key with 10,000 records", () => knowledge.setTrusted(7, false));
 timed("find its open exponents again", () => knowledge.frontier);

@@ -11,7 +11,7 @@ interface Entry {
 	readonly record: ResultRecord;
 }
 
-const SETTLED = ["factored", "tested", "double-checked", "prime"];
+const RESOLVED = ["factored", "tested", "double-checked", "prime"];
 
 export class Oracle {
 	readonly entries: Entry[] = [];
@@ -32,7 +32,7 @@ export class Oracle {
 		const isPrimeHere = this.ownResults.get(exponent);
 		if (isPrimeHere !== undefined) return isPrimeHere ? "prime" : "tested";
 		const state = this.#byRecords(exponent);
-		return !SETTLED.includes(state) && failsQuickCheck(exponent) ? "refuted" : state;
+		return !RESOLVED.includes(state) && failsQuickCheck(exponent) ? "refuted" : state;
 	}
 
 	#byRecords(exponent: number): string {
@@ -51,7 +51,7 @@ export class Oracle {
 		return single.has(true) ? "prime" : "tested";
 	}
 
-	/** The keys that published each residue. Of each key only the two smallest residues count. */
+	/** The keys that published each residue. Only the two smallest residues of each key count. */
 	#votes(trusted: readonly Entry[], kind: "LL" | "PRP"): Map<string, Entry[]> {
 		const votes = new Map<string, Entry[]>();
 		for (const key of new Set(trusted.map((entry) => entry.key))) {
@@ -62,13 +62,13 @@ export class Oracle {
 		return votes;
 	}
 
-	#isWanted(exponent: number): boolean {
+	#needsTest(exponent: number): boolean {
 		return exponent >= this.from && exponent <= this.to && ["open", "disputed"].includes(this.state(exponent));
 	}
 
 	/** The lowest exponent that needs a test; null if there is none below the end. */
 	frontier(end: number): number | null {
-		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++) if (this.#isWanted(exponent)) return exponent;
+		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++) if (this.#needsTest(exponent)) return exponent;
 		return null;
 	}
 
@@ -76,7 +76,7 @@ export class Oracle {
 	openBlocks(end: number): OpenBlock[] {
 		const blocks: OpenBlock[] = [];
 		for (let block = blockOf(this.from); block.start < end; block = blockOf(block.end)) {
-			const open = within(block).filter((exponent) => this.#isWanted(exponent));
+			const open = numbersIn(block).filter((exponent) => this.#needsTest(exponent));
 			if (open.length > 0) blocks.push({ ...block, open });
 		}
 		return blocks;
@@ -85,26 +85,26 @@ export class Oracle {
 	/** The intervals of blocks that need tests, below the highest exponent with a result. */
 	gaps(end: number): Block[] {
 		const frontier = this.frontier(end);
-		const settled = within({ start: this.from, end: Math.min(end, this.to + 1) }).filter((exponent) =>
-			SETTLED.includes(this.state(exponent)),
+		const resolved = numbersIn({ start: this.from, end: Math.min(end, this.to + 1) }).filter((exponent) =>
+			RESOLVED.includes(this.state(exponent)),
 		);
-		const highest = settled.at(-1);
+		const highest = resolved.at(-1);
 		if (frontier === null || highest === undefined) return [];
 		const gaps: Block[] = [];
-		let isOpen = false;
+		let isInGap = false;
 		for (let block = blockOf(frontier); block.end <= blockOf(highest).start; block = blockOf(block.end)) {
-			const states = within(block).map((exponent) => this.state(exponent));
-			const isUnsettled = states.some((state) => ["open", "disputed"].includes(state));
-			if (!isUnsettled && states.every((state) => !SETTLED.includes(state))) continue;
-			if (isUnsettled) gaps.push({ start: isOpen ? gaps.pop()!.start : block.start, end: block.end });
-			isOpen = isUnsettled;
+			const states = numbersIn(block).map((exponent) => this.state(exponent));
+			const isUnresolved = states.some((state) => ["open", "disputed"].includes(state));
+			if (!isUnresolved && states.every((state) => !RESOLVED.includes(state))) continue;
+			if (isUnresolved) gaps.push({ start: isInGap ? gaps.pop()!.start : block.start, end: block.end });
+			isInGap = isUnresolved;
 		}
 		return gaps;
 	}
 
 	/** The number of exponents in each state, from <= p < to. */
 	column(from: number, to: number): Column {
-		const states = within({ start: from, end: to }).map((exponent) => this.state(exponent));
+		const states = numbersIn({ start: from, end: to }).map((exponent) => this.state(exponent));
 		const count = (...names: string[]): number => states.filter((state) => names.includes(state)).length;
 		return {
 			open: count("open"),
@@ -118,7 +118,7 @@ export class Oracle {
 }
 
 /** All numbers in an interval. */
-export function within({ start, end }: Block): number[] {
+export function numbersIn({ start, end }: Block): number[] {
 	return Array.from({ length: Math.max(0, end - start) }, (_, offset) => start + offset);
 }
 

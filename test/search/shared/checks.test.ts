@@ -8,7 +8,7 @@ import { Trust } from "../../../src/search/shared/trust.ts";
 /** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;
 
-function newChecks(trustedAtWork = 0, search = { frontier: 5_000 }): Checks {
+function newChecks(activeTrustedCount = 0, search = { frontier: 5_000 }): Checks {
 	return new Checks({
 		random: () => 0.5,
 		secondsPerTest: (exponent) => (exponent / 100_000) ** 2,
@@ -16,7 +16,7 @@ function newChecks(trustedAtWork = 0, search = { frontier: 5_000 }): Checks {
 		trust: { isUntrusted: (key) => key >= UNTRUSTED, confirmed: () => 0 },
 		frontier: () => search.frontier,
 		isTestedHere: () => false,
-		activeTrustedCount: () => trustedAtWork,
+		activeTrustedCount: () => activeTrustedCount,
 	});
 }
 
@@ -34,32 +34,32 @@ test("tests of an untrusted key replace double checks of trusted keys", () => {
 	const checks = newChecks();
 	for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
 	const later = 10 * BATCH_INTERVAL_MS;
-	const made = [];
-	for (let next = checks.next(later); next !== undefined; next = checks.next(later)) made.push(next);
-	expect(made.map(({ reason }) => reason)).toEqual(Array(CONFIRMATIONS_FOR_TRUST).fill("untrusted"));
-	for (let drawn = 0; drawn < CONFIRMATIONS_FOR_TRUST; drawn++) publish(checks, 1, 6_007 + drawn);
+	const queued = [];
+	for (let next = checks.next(later); next !== undefined; next = checks.next(later)) queued.push(next);
+	expect(queued.map(({ reason }) => reason)).toEqual(Array(CONFIRMATIONS_FOR_TRUST).fill("untrusted"));
+	for (let index = 0; index < CONFIRMATIONS_FOR_TRUST; index++) publish(checks, 1, 6_007 + index);
 	expect(checks.next(later)).toBeUndefined();
 	publish(checks, 1, 7_001);
 	expect(checks.next(later)).toEqual({ exponent: 7_001, reason: "double-check" });
 });
 
 test("the more nodes trust each other, the fewer of them test an untrusted key at the same time", () => {
-	const checked = [0, 1, 2, 3, 100].filter((known) => {
-		const checks = newChecks(known);
+	const checked = [0, 1, 2, 3, 100].filter((trustedCount) => {
+		const checks = newChecks(trustedCount);
 		for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
 		return checks.next(10 * BATCH_INTERVAL_MS) !== undefined;
 	});
 	expect(checked).toEqual([0, 1, 2]);
 });
 
-test("results far above the search are checked only when it comes near", () => {
-	const knowledge = { frontier: 1_000_000 };
-	const checks = newChecks(0, knowledge);
-	for (let drawn = 0; drawn < 10_000; drawn++) publish(checks, 1, 200_000_000 + drawn);
+test("results far above the search are checked only when the search approaches them", () => {
+	const search = { frontier: 1_000_000 };
+	const checks = newChecks(0, search);
+	for (let index = 0; index < 10_000; index++) publish(checks, 1, 200_000_000 + index);
 	publish(checks, 1, 1_000_003);
 	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "double-check" });
 	expect(checks.next(0)).toBeUndefined();
-	knowledge.frontier = 110_000_000;
+	search.frontier = 110_000_000;
 	expect(checks.next(0)).toEqual({ exponent: 200_000_000, reason: "double-check" });
 });
 

@@ -4,7 +4,7 @@ import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
 
-const NOTHING = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [], lease: null };
+const EMPTY_DATABASE = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [], lease: null };
 const PARTNER = { link: 1, peer: 1 };
 
 let search: SharedSearch;
@@ -16,14 +16,14 @@ function feed(input: SharedInput): void {
 	}
 }
 
-function pass(seconds: number): void {
+function advance(seconds: number): void {
 	for (const end = now + 1_000 * seconds; now < end;) {
 		now += 500;
 		feed({ type: "timer" });
 	}
 }
 
-function meet(): void {
+function connectPartner(): void {
 	feed({ type: "linked", partner: PARTNER });
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "HAVE", data: { heads: [], forks: [] } } });
 }
@@ -48,11 +48,11 @@ beforeEach(() => {
 		shareDone: () => 0,
 		isFactor: () => false,
 	});
-	feed({ type: "start", restored: NOTHING });
+	feed({ type: "start", restored: EMPTY_DATABASE });
 	feed({ type: "restored-records", records: { rows: new Uint32Array(0), finders: [] } });
 	feed({ type: "loaded" });
-	meet();
-	pass(61);
+	connectPartner();
+	advance(61);
 });
 
 it("a key that leased the exponent before its prime was announced may be the finder, and one that leases it later is not", () => {
@@ -63,17 +63,17 @@ it("a key that leased the exponent before its prime was announced may be the fin
 	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
-it("a node that was suspended names nobody, since it may have missed the lease of the finder", () => {
+it("a node that was suspended names no finder, since it may have missed the lease of the finder", () => {
 	now += 30_000;
 	lease("thief", BLOCK);
 	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("thief", BLOCK)).toBe(0);
 });
 
-it("a node that had no partner names nobody", () => {
+it("a node that had no partner names no finder", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
-	pass(61);
-	meet();
+	advance(61);
+	connectPartner();
 	lease("thief", BLOCK);
 	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("thief", BLOCK)).toBe(0);
@@ -132,7 +132,7 @@ it("a node that leased the same exponent names the finder, not itself", () => {
 it("a node keeps the credit for a find that it made alone, unless a trusted key found the same prime", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
 	search.finders.onPrimeProved(BLOCK, true);
-	meet();
+	connectPartner();
 	lease("another", 2 * BLOCK);
 	const { number } = search.journals.table.find("another")!;
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
@@ -144,9 +144,9 @@ it("a node keeps the credit for a find that it made alone, unless a trusted key 
 
 it("a new node relies on the leases that it received until other journals say who held the exponent", () => {
 	feed({ type: "unlinked", link: PARTNER.link });
-	meet();
+	connectPartner();
 	lease("finder", BLOCK);
-	pass(5);
+	advance(5);
 	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 	lease("witness", 2 * BLOCK);

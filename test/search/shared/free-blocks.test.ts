@@ -5,7 +5,7 @@ import { type FreeBlock, chooseBlocks } from "../../../src/search/shared/free-bl
 
 /** 40 blocks. age: how long each has been free; null if untrusted keys hold it. */
 function windowOf(age: (block: number) => number | null): FreeBlock[] {
-	const starts = Array.from({ length: 40 }, (_, place) => 8 * place);
+	const starts = Array.from({ length: 40 }, (_, index) => 8 * index);
 	return starts.map((start) => ({
 		start,
 		end: start + 8,
@@ -19,9 +19,9 @@ const choice = { seconds: 3, maxBlocks: 3, secondsPerTest: () => 1 };
 describe("the choice of blocks", () => {
 	it("prefers blocks that have been free for the duration of a lease", async () => {
 		await assert(
-			property(nat(2 ** 32 - 1), nat(39), (keyHash, place) => {
-				const window = windowOf((block) => (block === 8 * place ? 1 : 0));
-				expect(chooseBlocks(window, { ...choice, keyHash }).map(({ start }) => start)).toContain(8 * place);
+			property(nat(2 ** 32 - 1), nat(39), (keyHash, index) => {
+				const window = windowOf((block) => (block === 8 * index ? 1 : 0));
+				expect(chooseBlocks(window, { ...choice, keyHash }).map(({ start }) => start)).toContain(8 * index);
 			}),
 		);
 	});

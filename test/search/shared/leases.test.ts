@@ -9,7 +9,7 @@ const lease = record({
 	number: integer({ min: 1, max: 20 }),
 	cells: uniqueArray(integer({ min: 0, max: BLOCKS - 1 })),
 	seconds: integer({ min: 1, max: 5 }),
-	after: integer({ min: 0, max: 3_000 }),
+	elapsedMs: integer({ min: 0, max: 3_000 }),
 });
 
 describe("leases", () => {
@@ -19,8 +19,8 @@ describe("leases", () => {
 				const leases = new Leases(() => 1);
 				const latest = new Map<number, { number: number; cells: number[]; until: number }>();
 				let now = 0;
-				for (const { key, number, cells, seconds, after } of received) {
-					now += after;
+				for (const { key, number, cells, seconds, elapsedMs } of received) {
+					now += elapsedMs;
 					leases.expire(now);
 					const isNew = number > (latest.get(key)?.number ?? 0);
 					expect(leases.add(now, key, { key: "", number, cells, seconds, sig: "" })).toBe(isNew);

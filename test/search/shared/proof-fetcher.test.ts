@@ -10,28 +10,28 @@ import { ProofFetcher } from "../../../src/search/shared/proof-fetcher.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
 
 /** The time after which a partner sends a piece of the file with this hash. null: it never does. undefined: it does not have the file. */
-type PlayedPartner = (hash: string) => number | null | undefined;
+type FakePartner = (hash: string) => number | null | undefined;
 
 const TICK_MS = 1_000;
-/** The usual size for tests of some minutes. */
+/** The usual size for tests that take a few minutes. */
 const BYTES = 400 * PROOF_PIECE_BYTES;
 
 function proof(exponent: number): PublishedProof {
 	return { exponent, power: 8, bytes: BYTES, hash: `proof ${exponent}` };
 }
 
-/** The result for each exponent, "fetched" or "failed", and its time. */
-function fetched(
-	partners: readonly PlayedPartner[],
+/** Fetches the proofs from these partners. Returns the outcome for each exponent, "fetched" or "failed", and its time. */
+function runFetcher(
+	partners: readonly FakePartner[],
 	proofs: readonly PublishedProof[],
 	forMs: number,
 ): Map<number, readonly [string, number]> {
 	const clock = new Clock();
-	const ends = new Map<number, readonly [string, number]>();
+	const outcomes = new Map<number, readonly [string, number]>();
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	for (const link of partners.keys()) journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	const emit = (output: SharedOutput): void => {
-		if (output.type === "check-proof") ends.set(output.exponent, ["fetched", clock.now]);
+		if (output.type === "check-proof") outcomes.set(output.exponent, ["fetched", clock.now]);
 		if (output.type !== "send" || output.payload.msg_type !== "PIECE") return;
 		const { data: piece } = output.payload;
 		const [to] = output.to as [Partner];
@@ -39,42 +39,42 @@ function fetched(
 		const bytes = "x".repeat(afterMs === undefined ? 0 : base64Length(PROOF_PIECE_BYTES));
 		if (afterMs !== null) clock.after(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
 	};
-	const onFailure = (now: number, exponent: number): void => void ends.set(exponent, ["failed", now]);
+	const onFailure = (now: number, exponent: number): void => void outcomes.set(exponent, ["failed", now]);
 	const fetcher = new ProofFetcher({ emit, journals, random: () => 0 }, onFailure);
 	for (const each of proofs) fetcher.start(clock.now, each);
 	while (clock.now < forMs) {
 		clock.runUntil(clock.now + TICK_MS);
 		fetcher.onTick(clock.now);
 	}
-	return ends;
+	return outcomes;
 }
 
 it("files that arrive slowly or never do not delay others", () => {
-	const late: PlayedPartner = (hash) => (hash === "proof 3" ? WANT_TIMEOUT_MS - 1 : undefined);
-	const silent: PlayedPartner = (hash) => (hash === "proof 5" ? null : undefined);
-	const honest: PlayedPartner = (hash) => (hash === "proof 7" ? 50 : undefined);
-	const ends = fetched([late, silent, honest], [3, 5, 7].map(proof), 60_000);
-	expect(ends.get(7)?.[0]).toBe("fetched");
-	expect(ends.get(7)![1]).toBeLessThan(WANT_TIMEOUT_MS + 400 * 51);
-	expect([ends.get(3)?.[0], ends.get(5)?.[0]]).toEqual(["failed", "failed"]);
+	const late: FakePartner = (hash) => (hash === "proof 3" ? WANT_TIMEOUT_MS - 1 : undefined);
+	const silent: FakePartner = (hash) => (hash === "proof 5" ? null : undefined);
+	const honest: FakePartner = (hash) => (hash === "proof 7" ? 50 : undefined);
+	const outcomes = runFetcher([late, silent, honest], [3, 5, 7].map(proof), 60_000);
+	expect(outcomes.get(7)?.[0]).toBe("fetched");
+	expect(outcomes.get(7)![1]).toBeLessThan(WANT_TIMEOUT_MS + 400 * 51);
+	expect([outcomes.get(3)?.[0], outcomes.get(5)?.[0]]).toEqual(["failed", "failed"]);
 });
 
 it("a partner on a slow connection is given enough time", () => {
-	const slow: PlayedPartner = () => 1_000;
-	expect(fetched([slow], [proof(3)], 600_000).get(3)?.[0]).toBe("fetched");
+	const slow: FakePartner = () => 1_000;
+	expect(runFetcher([slow], [proof(3)], 600_000).get(3)?.[0]).toBe("fetched");
 });
 
 it("a partner that is too slow is replaced by another one that has the file", () => {
-	const late: PlayedPartner = () => WANT_TIMEOUT_MS - 1;
-	const quick: PlayedPartner = () => 20;
+	const late: FakePartner = () => WANT_TIMEOUT_MS - 1;
+	const quick: FakePartner = () => 20;
 	for (const partners of [
 		[late, quick],
 		[quick, late],
 	])
-		expect(fetched(partners, [proof(3)], 60_000).get(3)?.[0]).toBe("fetched");
+		expect(runFetcher(partners, [proof(3)], 60_000).get(3)?.[0]).toBe("fetched");
 });
 
-it("what has arrived of a file is deleted if the last partner stops in the middle", () => {
+it("a partial file is deleted if the last partner stops delivering it", () => {
 	const outputs: SharedOutput[] = [];
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	const partner = journals.partners.add({ link: 0, peer: 0 });

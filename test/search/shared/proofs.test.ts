@@ -7,66 +7,66 @@ import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const FROM = 1_000_003;
-const NOTHING = { journals: [], forks: [], lease: null, known: [], wrong: [], needsRecovery: false, unwritten: [] };
+const EMPTY_DATABASE = { journals: [], forks: [], lease: null, known: [], wrong: [], needsRecovery: false, unwritten: [] };
 
-const PURE = { random: () => 0.5, sign: () => "", hash: () => "" };
+const STUBS = { random: () => 0.5, sign: () => "", hash: () => "" };
 const partner = { link: 1, peer: 1 };
 
-function receives(message: SharedPayload): SharedInput {
+function fromPartner(message: SharedPayload): SharedInput {
 	return { type: "shared-message", from: partner, message };
 }
 
 /**
- * Whether a node requests the proof of a test that would take it a day. crowd: trusted keys. If they leave room for only one untrusted key, the next one
- * takes its place.
+ * Whether a node requests the proof of a test that would take it a day. If trustedKeys leave room for only one untrusted journal,
+ * the journal with the proof is deleted when a second untrusted key appears.
  */
-function isAskedFor(exponent: number, power: number, crowd: readonly string[] = []): boolean {
+function isProofRequested(exponent: number, power: number, trustedKeys: readonly string[] = []): boolean {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...PURE, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => false });
+	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => false });
 	const bytes = (power + 1) * Math.ceil(exponent / 8) + 60;
 	const records: WireRecord[] = [
 		[exponent, "R", "A".repeat(16), 1],
 		[exponent, "P", power, bytes, "h".repeat(43)],
 	];
-	const journals = crowd.map((key) => ({ key, seq: 1, hash: "hash01", bytes: 100 }));
-	search.handle(0, { type: "start", restored: { ...NOTHING, journals, known: crowd } });
+	const journals = trustedKeys.map((key) => ({ key, seq: 1, hash: "hash01", bytes: 100 }));
+	search.handle(0, { type: "start", restored: { ...EMPTY_DATABASE, journals, known: trustedKeys } });
 	search.handle(0, { type: "loaded" });
 	search.handle(0, { type: "linked", partner });
-	search.handle(0, receives({ msg_type: "HAVE", data: { heads: [["other", 1, "hash01"]], forks: [] } }));
-	let isAsked = false;
+	search.handle(0, fromPartner({ msg_type: "HAVE", data: { heads: [["other", 1, "hash01"]], forks: [] } }));
+	let isRequested = false;
 	for (let now = 1_000; now < 60_000; now += 1_000) {
-		if (now === 3_000) search.handle(now, receives({ msg_type: "HAVE", data: { heads: [["next", 1, "hash01"]], forks: [] } }));
+		if (now === 3_000) search.handle(now, fromPartner({ msg_type: "HAVE", data: { heads: [["next", 1, "hash01"]], forks: [] } }));
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type !== "send") continue;
-			if (output.payload.msg_type === "PIECE") isAsked = true;
+			if (output.payload.msg_type === "PIECE") isRequested = true;
 			if (output.payload.msg_type !== "WANT") continue;
 			const [[key]] = output.payload.data as [Want];
 			const batch = { key, seq: 1, prev: "", time: 0, records: key === "other" ? records : records.slice(0, 1), sig: "" };
-			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [batch] })))
+			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
 				if (question.type === "verify-batches")
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash01", bytes: 200 }] });
 		}
 	}
-	return isAsked;
+	return isRequested;
 }
 
 it("a proof is fetched if it is near the search and saves nearly all of a test", () => {
-	expect(isAskedFor(FROM, 7)).toBe(true);
-	expect(isAskedFor(FROM, 1)).toBe(false);
-	expect(isAskedFor(200_000_033, 7)).toBe(false);
+	expect(isProofRequested(FROM, 7)).toBe(true);
+	expect(isProofRequested(FROM, 1)).toBe(false);
+	expect(isProofRequested(200_000_033, 7)).toBe(false);
 });
 
 it("the proof of a deleted journal is not fetched, because another key may have its number", () => {
-	const crowd = Array.from({ length: MAX_JOURNALS - 2 }, (_, index) => `trusted ${index}`);
-	expect(isAskedFor(FROM, 7, crowd.slice(1))).toBe(true);
-	expect(isAskedFor(FROM, 7, crowd)).toBe(false);
+	const trustedKeys = Array.from({ length: MAX_JOURNALS - 2 }, (_, index) => `trusted ${index}`);
+	expect(isProofRequested(FROM, 7, trustedKeys.slice(1))).toBe(true);
+	expect(isProofRequested(FROM, 7, trustedKeys)).toBe(false);
 });
 
 it("the proof of a number is deleted when a factor becomes known", () => {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...PURE, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => true });
+	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => true });
 	const journals = [{ key: "other", seq: 1, hash: "hash01", bytes: 100 }];
-	search.handle(0, { type: "start", restored: { ...NOTHING, journals, known: ["other"] } });
+	search.handle(0, { type: "start", restored: { ...EMPTY_DATABASE, journals, known: ["other"] } });
 	search.handle(0, { type: "loaded" });
 	const [exponent] = search.handle(0, { type: "search" }).flatMap((output) => (output.type === "test" ? [output.exponent] : [])) as [
 		number,
@@ -74,14 +74,14 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 	const proof = { power: 7, bytes: 1_000, hash: "h".repeat(43) };
 	search.handle(1, { type: "tested", exponent, outcome: { kind: "PRP", res64: "A".repeat(16), shift: 1, proof } });
 	search.handle(2, { type: "linked", partner });
-	search.handle(3, receives({ msg_type: "HAVE", data: { heads: [["other", 2, "hash02"]], forks: [] } }));
+	search.handle(3, fromPartner({ msg_type: "HAVE", data: { heads: [["other", 2, "hash02"]], forks: [] } }));
 	const dropped: string[] = [];
 	for (let now = 1_000; now < 10_000; now += 1_000)
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type === "drop-proof") dropped.push(output.hash);
 			if (output.type !== "send" || output.payload.msg_type !== "WANT") continue;
 			const batch = { key: "other", seq: 2, prev: "hash01", time: 0, records: [[exponent, "F", "7"]] as WireRecord[], sig: "" };
-			for (const question of search.handle(now, receives({ msg_type: "RESULT", data: [batch] })))
+			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
 				if (question.type === "verify-batches")
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
 		}

@@ -20,8 +20,8 @@ function newNode(): (input: SharedInput) => SharedOutput[] {
 	});
 	let now = 0;
 	const feed = (input: SharedInput): SharedOutput[] => search.handle((now += 500), input);
-	const remembered = { journals: [FIRST_BATCH], forks: [], known: [FINDER], wrong: [], needsRecovery: false, unwritten: [], lease: null };
-	feed({ type: "start", restored: remembered });
+	const restored = { journals: [FIRST_BATCH], forks: [], known: [FINDER], wrong: [], needsRecovery: false, unwritten: [], lease: null };
+	feed({ type: "start", restored });
 	feed({ type: "loaded" });
 	return feed;
 }

@@ -8,9 +8,9 @@ import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, key) => `key ${key}`);
 const NO_RECORDS = { rows: new Uint32Array(0), finders: [] };
-const NOTHING = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [] };
+const EMPTY_DATABASE = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [] };
 
-/** A node whose signature checks always succeed at once. */
+/** A node whose signature checks always succeed immediately. */
 class Searcher {
 	readonly #search: SharedSearch;
 	readonly outputs: SharedOutput[] = [];
@@ -26,7 +26,7 @@ class Searcher {
 			shareDone: () => shareDone,
 			isFactor: () => false,
 		});
-		this.feed({ type: "start", restored: { ...NOTHING, lease } });
+		this.feed({ type: "start", restored: { ...EMPTY_DATABASE, lease } });
 		this.feed({ type: "restored-records", records: NO_RECORDS });
 		this.feed({ type: "loaded" });
 	}
@@ -47,7 +47,7 @@ class Searcher {
 		}
 	}
 
-	pass(ms: number): void {
+	advance(ms: number): void {
 		for (const end = this.now + ms; this.now < end;) {
 			this.now += 100;
 			this.feed({ type: "timer" });
@@ -55,12 +55,12 @@ class Searcher {
 	}
 
 	/** Completes all requested tests. */
-	finish(): void {
+	finishTests(): void {
 		const tests = this.outputs.splice(0).flatMap((output) => (output.type === "test" ? [output.exponent] : []));
 		for (const exponent of tests) this.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
 	}
 
-	meet(link: number): Partner {
+	connect(link: number): Partner {
 		const partner = { link, peer: link };
 		this.feed({ type: "linked", partner });
 		this.feed({ type: "shared-message", from: partner, message: { msg_type: "HAVE", data: { heads: [], forks: [] } } });
@@ -75,8 +75,8 @@ class Searcher {
 	recipientsOf(key: string): number[] {
 		return this.outputs.splice(0).flatMap((output) => {
 			if (output.type !== "send" || output.payload.msg_type !== "LEASE") return [];
-			const isOfKey = output.payload.data.some((lease) => lease.key === key);
-			return isOfKey ? output.to.map(({ peer }) => peer) : [];
+			const hasLeaseOfKey = output.payload.data.some((lease) => lease.key === key);
+			return hasLeaseOfKey ? output.to.map(({ peer }) => peer) : [];
 		});
 	}
 }
@@ -93,52 +93,52 @@ it("if two nodes test the same exponent, one that has nearly finished continues,
 	/** Whether a node keeps its block when another key leases it, and when that key renews the lease. */
 	const keeps = (key: string, shareDone: number): boolean[] => {
 		const searcher = new Searcher(key, { secondsPerTest: 3_600, shareDone });
-		const partner = searcher.meet(1);
+		const partner = searcher.connect(1);
 		searcher.feed({ type: "search" });
 		const [block] = searcher.blocks;
 		return [1, 2].map((number) => {
-			searcher.pass(500);
+			searcher.advance(500);
 			searcher.receive(partner, [leaseOf("other", number, [block!])]);
 			return searcher.blocks.includes(block!);
 		});
 	};
 	for (const key of KEYS) expect(keeps(key, 0.01)).toEqual([true, true]);
-	const begun = KEYS.map((key) => keeps(key, 0.001));
-	expect(begun.some(([first]) => first)).toBe(true);
-	expect(begun.some(([first]) => !first)).toBe(true);
-	expect(begun.every(([, again]) => !again)).toBe(true);
+	const justStarted = KEYS.map((key) => keeps(key, 0.001));
+	expect(justStarted.some(([first]) => first)).toBe(true);
+	expect(justStarted.some(([first]) => !first)).toBe(true);
+	expect(justStarted.every(([, again]) => !again)).toBe(true);
 });
 
 it("a lease is forwarded to the partners that have not sent it themselves", () => {
 	const searcher = new Searcher("own");
-	const [one, other] = [searcher.meet(1), searcher.meet(2)];
-	searcher.meet(3);
+	const [one, other] = [searcher.connect(1), searcher.connect(2)];
+	searcher.connect(3);
 	for (const from of [one, other]) searcher.receive(from, [leaseOf("far", 1, [300_000])]);
-	searcher.pass(2_000);
+	searcher.advance(2_000);
 	expect(searcher.recipientsOf("far")).toEqual([3]);
 });
 
 it("a node whose test takes hours renews its lease rarely", () => {
 	const searcher = new Searcher("own", { secondsPerTest: 36_000 });
-	searcher.meet(1);
+	searcher.connect(1);
 	searcher.feed({ type: "search" });
-	searcher.pass((MAX_LEASE_SECONDS * 1_000) / 2 - 1_000);
+	searcher.advance((MAX_LEASE_SECONDS * 1_000) / 2 - 1_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
-	searcher.pass(2_000);
+	searcher.advance(2_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
 });
 
-it("a block that others hold and never finish is taken in the end, even if a different key holds it each time", () => {
+it("a block that others hold and never finish is eventually taken, even if a different key holds it each time", () => {
 	const searcher = new Searcher("own", { secondsPerTest: 1 });
-	const partner = searcher.meet(1);
+	const partner = searcher.connect(1);
 	const held = searcher.lowest[0]!;
 	const MINUTES = 40;
 	for (let minute = 0; minute < MINUTES && !searcher.blocks.includes(held); minute++) {
 		searcher.receive(partner, [leaseOf(`key ${minute}`, minute, [held])]);
 		searcher.feed({ type: "search" });
-		searcher.pass(30_000);
-		searcher.finish();
-		searcher.pass(25_000);
+		searcher.advance(30_000);
+		searcher.finishTests();
+		searcher.advance(25_000);
 	}
 	expect(searcher.blocks).toContain(held);
 	searcher.receive(

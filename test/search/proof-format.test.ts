@@ -21,7 +21,7 @@ describe("a proof in a batch", () => {
 
 	it.each<[string, unknown[]]>([
 		["has no power", [10_007, "P", 0, PROOF.bytes, HASH]],
-		["has too great a power", [10_007, "P", 13, PROOF.bytes, HASH]],
+		["has too high a power", [10_007, "P", 13, PROOF.bytes, HASH]],
 		["is shorter than its residues", [10_007, "P", 3, 4 * 1_251, HASH]],
 		["is longer than its residues and lines", [10_007, "P", 3, 4 * 1_251 + 129, HASH]],
 		["has no hash", [10_007, "P", 3, PROOF.bytes, "short"]],

@@ -1,4 +1,4 @@
-// Compares the quick check, which computes in doubles, with a plain computation by BigInt.
+// Compares the quick check, which computes in doubles, with a plain computation with BigInt.
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { dividesMersenne, hasSmallFactor, isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../src/search/exponents.ts";
@@ -8,7 +8,7 @@ function hasFactorByBigInt(p: number): boolean {
 	return false;
 }
 
-it("finds the same small factors as a computation by BigInt", async () => {
+it("finds the same small factors as a computation with BigInt", async () => {
 	for (let p = 2; p < 3_000; p++) if (isPrime(p)) expect(hasSmallFactor(p), String(p)).toBe(hasFactorByBigInt(p));
 	const exponents = fc.oneof(fc.integer({ min: 3, max: 100_000 }), fc.integer({ min: 3, max: LARGEST_EXPONENT + 1_000_000 }));
 	await fc.assert(

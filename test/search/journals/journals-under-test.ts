@@ -1,4 +1,4 @@
-// Runs the journals of a node in virtual time, with partners that the test plays. There is no cryptography: all signatures are valid, and the hash of a
+// Runs the journals of a node in virtual time, with fake partners that the test controls. There is no cryptography: all signatures are valid, and the hash of a
 // batch contains its key and number.
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
 import { Journals, type JournalsOutput } from "../../../src/search/journals/journals.ts";
@@ -17,13 +17,13 @@ export function batchOf(key: string, seq: number): Batch {
 
 type Question = Parameters<Ask>[0];
 
-/** The answers to the questions of the journals. A question without an answer here waits forever. */
+/** Handlers for the asynchronous requests of the journals, such as signature checks and database reads. A request without a handler is never answered. */
 type Answers = { readonly [Type in Question["type"]]?: (question: Extract<Question, { readonly type: Type }>) => object };
 
-export function answering(answers: Answers, later: (answer: (now: number) => void) => void): Ask {
+export function fakeAsk(answers: Answers, schedule: (answer: (now: number) => void) => void): Ask {
 	return (question, onAnswer) => {
 		const answer = answers[question.type]?.(question as never) as never;
-		if (answer !== undefined) later((now) => onAnswer(now, answer));
+		if (answer !== undefined) schedule((now) => onAnswer(now, answer));
 	};
 }
 
@@ -46,12 +46,12 @@ export class JournalsUnderTest {
 	/** All outputs so far. */
 	readonly outputs: JournalsOutput[] = [];
 	/** How many batches the node has signed. */
-	signed = 0;
+	signedCount = 0;
 	now = 0;
-	/** The length that the text of each batch is said to have. */
+	/** The size that the fake signature check reports for each batch. */
 	batchBytes = 1_000;
-	/** What is still to be done after the current call. */
-	readonly #next: (() => void)[] = [];
+	/** Callbacks that run after the current call has returned. */
+	readonly #queue: (() => void)[] = [];
 
 	constructor(restored: Partial<Parameters<Journals["restore"]>[1]> = {}) {
 		const answers: Answers = {
@@ -63,27 +63,27 @@ export class JournalsUnderTest {
 		this.journals = new Journals("own", {
 			random: () => 0,
 			sign: () => {
-				this.signed++;
+				this.signedCount++;
 				return "";
 			},
 			hash: () => hashOf("own", this.journals.table.own.seq + 1),
 			isConfirmed: ({ key }) => key.startsWith("confirmed"),
-			ask: answering(answers, (answer) => this.#next.push(() => answer(this.now))),
+			ask: fakeAsk(answers, (answer) => this.#queue.push(() => answer(this.now))),
 			emit: (output) => {
 				this.outputs.push(output);
-				this.#next.push(() => this.onOutput(output));
+				this.#queue.push(() => this.onOutput(output));
 			},
 		});
-		this.do(() => {
+		this.run(() => {
 			this.journals.restore(this.now, { journals: [], forks: [], needsRecovery: false, unwritten: [], ...restored });
 			this.journals.start(this.now);
 		});
 	}
 
-	/** Calls the journals, and then performs everything that follows from it. */
-	do(act: () => void): void {
-		this.#next.push(act);
-		for (let next = this.#next.shift(); next !== undefined; next = this.#next.shift()) next();
+	/** Runs an action on the journals, and then all callbacks that it causes. */
+	run(action: () => void): void {
+		this.#queue.push(action);
+		for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) next();
 	}
 
 	/** The reaction of partners and of the database to an output. */
@@ -92,7 +92,7 @@ export class JournalsUnderTest {
 	/** Connects a partner that takes part in the search. */
 	connect(link: number): Partner {
 		const partner = { link, peer: link };
-		this.do(() => this.journals.announcer.greet(this.journals.partners.add(partner), 0));
+		this.run(() => this.journals.announcer.greet(this.journals.partners.add(partner), 0));
 		this.announce(partner);
 		return partner;
 	}
@@ -100,16 +100,16 @@ export class JournalsUnderTest {
 	/** The partner announces that it has these journals up to this batch, and proofs of these forks. */
 	announce(from: Partner, keys: readonly string[] = [], seq = 1, forks: readonly string[] = []): void {
 		const heads = keys.map((key) => headOf(key, seq, hashOf(key, seq)));
-		this.do(() => this.journals.onHave(this.now, from, { heads, forks }));
+		this.run(() => this.journals.onHave(this.now, from, { heads, forks }));
 	}
 
 	/** The partner sends these batches. */
 	deliver(from: Partner, batches: readonly Batch[]): void {
-		this.do(() => this.journals.fetcher.onResult(this.now, from, batches));
+		this.run(() => this.journals.fetcher.onResult(this.now, from, batches));
 	}
 
 	/** From now on partners deliver all batches that are requested. */
-	deliverBatches(): void {
+	deliverOnRequest(): void {
 		this.onOutput = (output) => {
 			for (const { to, data } of messagesIn([output], "WANT")) {
 				const batches = data.flatMap(([key, from, count]) => Array.from({ length: count }, (_, index) => batchOf(key, from + index)));
@@ -118,18 +118,18 @@ export class JournalsUnderTest {
 		};
 	}
 
-	/** Lets time pass and wakes the journals regularly. Returns the outputs of this time. */
-	pass(ms: number, everyMs = 100): readonly JournalsOutput[] {
+	/** Advances the clock, and fires the timer of the journals at regular intervals. Returns the outputs of that period. */
+	advance(ms: number, everyMs = 100): readonly JournalsOutput[] {
 		const before = this.outputs.length;
 		for (const end = this.now + ms; this.now < end;) {
 			this.now = Math.min(end, this.now + everyMs);
-			this.do(() => this.journals.onTimer(this.now));
+			this.run(() => this.journals.onTimer(this.now));
 		}
 		return this.outputs.slice(before);
 	}
 
 	/** All outputs of this type so far. */
-	all<Type extends JournalsOutput["type"]>(type: Type): Output<Type>[] {
+	outputsOfType<Type extends JournalsOutput["type"]>(type: Type): Output<Type>[] {
 		return this.outputs.filter((output): output is Output<Type> => output.type === type);
 	}
 }
