@@ -70,6 +70,7 @@ describe("the address book", () => {
 		const book = createBook();
 		book.tcp.addLearned(0, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
 		expect(failUntil(book, "a:1", 0, GIVE_UP_MS - 1)).toHaveLength(MAX_FAILURES);
+		expect(book.nextDueAt).toBeLessThan(2 * GIVE_UP_MS);
 		const now = 300_000;
 		book.tcp.addLearned(now, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
 		expect(book.nextDueAt).toBe(now);

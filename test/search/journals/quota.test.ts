@@ -70,14 +70,13 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	const isStored = (key: string): boolean => node.journals.table.find(key) !== undefined;
 	const remaining = (): number[] =>
 		levels.map((level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isStored).length);
-	const isTrustedLeft = (): boolean => isStored("trusted 0");
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`new ${index}`);
-	const [rejected, untrusted, confirmed] = remaining();
+	const [rejected, untrusted, confirmed, trusted] = remaining();
 	expect(rejected).toBeLessThan(MAX_JOURNALS / 5);
-	expect([untrusted, confirmed, isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5, true]);
+	expect([untrusted, confirmed, trusted]).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5, MAX_JOURNALS / 5]);
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`newer ${index}`);
 	expect(remaining()[0]).toBe(0);
-	expect([remaining()[2], isTrustedLeft()]).toEqual([MAX_JOURNALS / 5, true]);
+	expect(remaining().slice(2)).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5]);
 	expect(node.journals.table.size).toBeLessThanOrEqual(MAX_JOURNALS);
 	// Each deletion is reported once, so that the search and the database delete the journal too.
 	const deleted = node.outputsOfType("deleted").flatMap(({ journals }) => journals.map(({ key }) => key));
