@@ -1,5 +1,5 @@
-// Stores the batches of all journals of a simulated network, each only once however many nodes have it. A node's own copy is a chain and the number of its
-// batches that the node has. If a key forks its journal, each version is a chain of its own.
+// Stores the batches of all journals of a simulated network, each only once however many nodes have it. A node's copy of a journal is a shared chain of batches
+// and the number of them that the node has. If a key forks its journal, each version is a chain of its own.
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { byteLength, recordsOf, batchText } from "../../src/search/batch.ts";
 import { packRecord } from "../../src/search/record.ts";
@@ -23,7 +23,7 @@ export class Archive {
 	readonly #chains = new Map<string, ArchivedBatch[]>();
 
 	/** The copy of a journal before the node has any batch of it. */
-	begin(key: string): Chain {
+	emptyChain(key: string): Chain {
 		let batches = this.#chains.get(key);
 		if (batches === undefined) this.#chains.set(key, (batches = []));
 		return { batches, length: 0 };

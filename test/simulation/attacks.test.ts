@@ -9,7 +9,7 @@ const LONG: readonly string[] = [
 	"a key leases every block without working, with tests of 1 s",
 ] satisfies AttackName[];
 
-describe.for(Object.entries(ATTACKS))("%s", ([name, play]) => {
-	// With seven consecutive seeds the attacker is next to each node once.
-	it.for(seedsOf(1, 7))("and fails (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) => play(seed));
+describe.for(Object.entries(ATTACKS))("%s", ([name, attack]) => {
+	// With seven consecutive seeds the attacker is next to each node at least once.
+	it.for(seedsOf(1, 7))("and does no harm (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) => attack(seed));
 });

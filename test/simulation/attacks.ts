@@ -4,33 +4,35 @@ import { keyOf } from "./simulated-crypto.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
-import { Thief } from "./thief.ts";
+import { CreditThief } from "./credit-thief.ts";
 import { blockOf } from "../../src/search/blocks.ts";
 import { MAX_BLOCKS_PER_LEASE } from "../../src/search/limits.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 
 const MINUTE_MS = 60_000;
 /** How many residues the attackers copy: twice as many as make a key trusted. */
-const COPIED = 6;
+const COPIED_RESIDUES = 6;
 
 /**
  * Two keys that have never tested anything copy the results of others until they are trusted, and then publish the same false residues of these
  * exponents.
  */
-export function accomplices(network: SharedNetwork, kind: "L" | "R", exponents: readonly number[]): void {
-	const told = [...new Map(network.residues().map(({ exponent, res64 }) => [exponent, res64]))];
-	const copied = told.slice(0, COPIED).map(([exponent, res64]): WireRecord => [exponent, kind, res64, 1]);
-	const known = new Set(copied.map(([exponent]) => exponent));
-	const falseOf = (exponent: number): string => exponent.toString(16).toUpperCase().padStart(16, "A");
-	const madeUp = exponents.filter((exponent) => !known.has(exponent)).map((exponent): WireRecord => [exponent, kind, falseOf(exponent), 1]);
+export function collude(network: SharedNetwork, kind: "L" | "R", exponents: readonly number[]): void {
+	const published = [...new Map(network.residues().map(({ exponent, res64 }) => [exponent, res64]))];
+	const copied = published.slice(0, COPIED_RESIDUES).map(([exponent, res64]): WireRecord => [exponent, kind, res64, 1]);
+	const copiedExponents = new Set(copied.map(([exponent]) => exponent));
+	const falseResidueOf = (exponent: number): string => exponent.toString(16).toUpperCase().padStart(16, "A");
+	const forged = exponents
+		.filter((exponent) => !copiedExponents.has(exponent))
+		.map((exponent): WireRecord => [exponent, kind, falseResidueOf(exponent), 1]);
 	const victims = network.daemons.map(({ port }) => port);
-	const flood = new KeyFlood({ port: 6_000, victims, keys: 2, records: () => [...copied, ...madeUp] }, network);
+	const flood = new KeyFlood({ port: 6_000, victims, keys: 2, records: () => [...copied, ...forged] }, network);
 	network.run(MINUTE_MS);
 	assert(flood.delivered > 0);
 }
 
 /** Expects that each node has rejected exactly the two attacking keys. */
-export function expectFoundOut(network: SharedNetwork): void {
+export function expectAttackersRejected(network: SharedNetwork): void {
 	for (const { port, core } of network.daemons) {
 		const { trust } = core.shared!.evidence;
 		assert.deepEqual(
@@ -41,23 +43,23 @@ export function expectFoundOut(network: SharedNetwork): void {
 	}
 }
 
-/** The attackers contradict results of tests that take two minutes and more. */
+/** Two colluding keys try to outvote honest nodes, whose tests take two to four minutes. */
 function outvote(seed: number, isProving: boolean): void {
-	const options = { seed, nodes: 6, from: 300_000, to: 306_000, secondsPerTest: 240, spread: 2, isWatched: false };
-	const network = new SharedNetwork({ ...options, isAcquainted: true, isProving: () => isProving });
+	const options = { seed, nodes: 6, from: 300_000, to: 306_000, secondsPerTest: 240, spread: 2, checksInvariants: false };
+	const network = new SharedNetwork({ ...options, startsTrusted: true, isProving: () => isProving });
 	network.start();
 	for (const { core } of network.daemons) assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
 	network.run(30 * MINUTE_MS);
-	const told = network.residues().map(({ exponent }) => exponent);
-	accomplices(network, isProving ? "R" : "L", told);
+	const published = network.residues().map(({ exponent }) => exponent);
+	collude(network, isProving ? "R" : "L", published);
 	network.run(60 * MINUTE_MS);
-	expectFoundOut(network);
+	expectAttackersRejected(network);
 }
 
 /** A node leaves with the only copies of its proofs. A new node must not repeat its tests. */
 function leaveWithProofs(seed: number): void {
 	const search = { from: 300_000, to: 304_000, secondsPerTest: 240, spread: 2 };
-	const network = new SharedNetwork({ seed, nodes: 3, ...search, isWatched: false, isProving: () => true });
+	const network = new SharedNetwork({ seed, nodes: 3, ...search, checksInvariants: false, isProving: () => true });
 	const [laptop, slow, newNode] = network.daemons as [SimulatedDaemon, SimulatedDaemon, SimulatedDaemon];
 	// This node never finishes a test, so nobody can trust it.
 	slow.isIdle = true;
@@ -65,13 +67,15 @@ function leaveWithProofs(seed: number): void {
 	slow.up();
 	network.run(40 * MINUTE_MS);
 	laptop.down(true);
-	const settled = laptop.ledger.batchesOf(laptop.key).flatMap(({ records }) => records.flatMap(([p, kind]) => (kind === "R" ? [p] : [])));
-	const again: number[] = [];
-	newNode.onTested = (exponent) => void (settled.includes(exponent) && again.push(exponent));
+	const provedExponents = laptop.database
+		.batchesOf(laptop.key)
+		.flatMap(({ records }) => records.flatMap(([p, kind]) => (kind === "R" ? [p] : [])));
+	const repeated: number[] = [];
+	newNode.onTested = (exponent) => void (provedExponents.includes(exponent) && repeated.push(exponent));
 	newNode.up();
 	network.run(60 * MINUTE_MS);
-	assert(settled.length > 5 && newNode.tests > 5);
-	assert.deepEqual(again, [], "tested again");
+	assert(provedExponents.length > 5 && newNode.tests > 5);
+	assert.deepEqual(repeated, [], "tested again");
 }
 
 /** The blocks that a key would lease if it leased as many as possible. */
@@ -82,27 +86,27 @@ function allBlocks({ daemons }: SharedNetwork): () => readonly number[] {
 	};
 }
 
-/** A key leases as many blocks as possible and never tests anything. It must not keep as many from others as an honest one. */
+/** A key leases as many blocks as possible and never tests anything. It must be able to reserve fewer blocks than an honest key. */
 function squat(seed: number, secondsPerTest: number): void {
 	const nodes = 8;
-	const network = new SharedNetwork({ seed, nodes, from: 131_072, to: null, secondsPerTest, spread: 2, isWatched: false });
+	const network = new SharedNetwork({ seed, nodes, from: 131_072, to: null, secondsPerTest, spread: 2, checksInvariants: false });
 	network.start();
 	network.run(MINUTE_MS);
-	const squatter = new Thief({ port: 77, victims: network.daemons.map(({ port }) => port), blocks: allBlocks(network) }, network);
-	let [squatted, held] = [0, 0];
-	for (let look = 0; look < 60; look++) {
+	const squatter = new CreditThief({ port: 77, victims: network.daemons.map(({ port }) => port), blocks: allBlocks(network) }, network);
+	let [squatted, honestBlocks] = [0, 0];
+	for (let sample = 0; sample < 60; sample++) {
 		network.run(5_000);
 		for (const { core } of network.daemons) {
 			const { scheduler, journals } = core.shared!;
-			for (const { key, blocks: cells } of scheduler.leases.held()) {
-				const heeded = cells.filter((block) => scheduler.leases.reserves(network.clock.now, key, block)).length;
-				if (journals.table.get(key).key === squatter.key) squatted += heeded;
-				else held += heeded;
+			for (const { key, blocks } of scheduler.leases.held()) {
+				const respected = blocks.filter((block) => scheduler.leases.reserves(network.clock.now, key, block)).length;
+				if (journals.table.get(key).key === squatter.key) squatted += respected;
+				else honestBlocks += respected;
 			}
 		}
 	}
-	const share = (squatted * (nodes - 1)) / held;
-	assert(share > 0 && share < 1, `it holds ${share.toFixed(2)} times the cells of an honest key`);
+	const share = (squatted * (nodes - 1)) / honestBlocks;
+	assert(share > 0 && share < 1, `it holds ${share.toFixed(2)} times the blocks of an honest key`);
 }
 
 const PRIME = 21_701;
@@ -119,7 +123,7 @@ class PrimeSearch {
 	readonly misled = new Set<number>();
 
 	constructor(seed: number, secondsPerTest = 1, from = 20_000) {
-		this.network = new SharedNetwork({ seed, nodes: 6, from, to: 22_000, secondsPerTest, degree: 2, isWatched: false });
+		this.network = new SharedNetwork({ seed, nodes: 6, from, to: 22_000, secondsPerTest, degree: 2, checksInvariants: false });
 		this.ports = this.network.daemons.map(({ port }) => port);
 		for (const daemon of this.network.daemons)
 			daemon.onOutput = (output) => {
@@ -128,15 +132,15 @@ class PrimeSearch {
 				if (output.type !== "event" || output.event !== "prime-found" || output.facts.exponent !== PRIME) return;
 				this.finder = daemon.port;
 				this.finders.add(daemon.port);
-				this.found(daemon.port);
+				this.onFound(daemon.port);
 			};
 	}
 
 	/** Called when a node finds the prime. */
-	found: (finder: number) => void = () => {};
+	onFound: (finder: number) => void = () => {};
 
 	/**
-	 * Expects that the range is finished, and that a minute later all nodes credit the same one, which did find the prime. Several may have found it at the
+	 * Expects that the range is finished, and that a minute later all nodes credit the same node, and one that did find the prime. Several may have found it at the
 	 * same time.
 	 */
 	expectHonestCredit(): void {
@@ -156,11 +160,11 @@ class PrimeSearch {
 	}
 }
 
-/** The attacker signs each find that it receives with its own low id. It is connected to these nodes. No node may credit it at any time. */
-function steal(seed: number, seats: readonly number[], leasesAll = false): void {
+/** The attacker, which is connected to the nodes with these indexes, claims each find that it receives under its own low id. No node may credit it at any time. */
+function steal(seed: number, victimIndexes: readonly number[], leasesAll = false): void {
 	const search = new PrimeSearch(seed);
-	const victims = seats.map((seat) => search.ports[seat]!);
-	const attacker = new Thief({ port: 77, victims, ...(leasesAll ? { blocks: allBlocks(search.network) } : {}) }, search.network);
+	const victims = victimIndexes.map((index) => search.ports[index]!);
+	const attacker = new CreditThief({ port: 77, victims, ...(leasesAll ? { blocks: allBlocks(search.network) } : {}) }, search.network);
 	search.network.start();
 	search.expectCredit();
 	assert.deepEqual([...search.misled], [], "misled");
@@ -177,16 +181,16 @@ function stealAtStart(seed: number, hasJournal: boolean): void {
 		[PRIME, "C", key],
 	];
 	// The attacker has tested nothing. It writes its journal, which claims the find, only after it has received it.
-	let log: KeyFlood | undefined;
-	search.found = () => {
-		if (hasJournal) log ??= new KeyFlood({ port: 6_000, victims: ports, keys: 1, records: () => records }, network);
+	let journalPublisher: KeyFlood | undefined;
+	search.onFound = () => {
+		if (hasJournal) journalPublisher ??= new KeyFlood({ port: 6_000, victims: ports, keys: 1, records: () => records }, network);
 	};
-	const attacker = new Thief({ port: 77, victims: ports, key }, network);
+	const attacker = new CreditThief({ port: 77, victims: ports, key }, network);
 	network.start();
 	network.run(2_000);
 	assert(search.finder > 0);
 	search.expectHonestCredit();
-	assert(attacker.claims > 0 && (!hasJournal || log!.delivered > 0));
+	assert(attacker.claims > 0 && (!hasJournal || journalPublisher!.delivered > 0));
 }
 
 /**
@@ -197,13 +201,13 @@ function stealFromSleepers(seed: number): void {
 	const search = new PrimeSearch(seed, 5);
 	const { network } = search;
 	const sleepers = network.daemons.slice(2);
-	search.found = () => {
+	search.onFound = () => {
 		for (const { port } of sleepers) for (const other of search.ports) network.connections.silent.add(`${other}>${port}`);
 		network.clock.after(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
 		network.clock.after(6_000, () => network.connections.silent.clear());
 	};
 	const blocks = (finds: ReadonlySet<number>): number[] => [...finds].map((exponent) => blockOf(exponent).start);
-	const attacker = new Thief({ port: 77, victims: search.ports, blocks }, network);
+	const attacker = new CreditThief({ port: 77, victims: search.ports, blocks }, network);
 	network.start();
 	network.run(MINUTE_MS);
 	for (const sleeper of sleepers) sleeper.feed({ type: "sleep" });
@@ -212,14 +216,14 @@ function stealFromSleepers(seed: number): void {
 }
 
 /** After the find, only the attacker receives the messages of the finder for five seconds. */
-function holdBack(seed: number): void {
+function delayFinder(seed: number): void {
 	const search = new PrimeSearch(seed);
 	const { silent } = search.network.connections;
-	search.found = (finder) => {
+	search.onFound = (finder) => {
 		for (const port of search.ports) silent.add(`${finder}>${port}`);
 		search.network.clock.after(5_000, () => silent.clear());
 	};
-	const attacker = new Thief({ port: 77, victims: search.ports }, search.network);
+	const attacker = new CreditThief({ port: 77, victims: search.ports }, search.network);
 	search.network.start();
 	search.expectCredit();
 	assert(attacker.claims > 0);
@@ -232,22 +236,23 @@ function misleadNewcomer(seed: number): void {
 	const [newNode, ...old] = search.network.daemons.toReversed() as [SimulatedDaemon, ...SimulatedDaemon[]];
 	for (const daemon of old) daemon.up();
 	search.expectCredit(old);
-	const attackers = [77, 78, 79, 80].map((port) => new Thief({ port, victims: search.ports }, search.network));
-	for (const { port } of old.slice(1)) for (const way of [`${port}>${newNode.port}`, `${newNode.port}>${port}`]) silent.add(way);
+	const attackers = [77, 78, 79, 80].map((port) => new CreditThief({ port, victims: search.ports }, search.network));
+	for (const { port } of old.slice(1))
+		for (const direction of [`${port}>${newNode.port}`, `${newNode.port}>${port}`]) silent.add(direction);
 	newNode.up();
 	search.network.run(10 * MINUTE_MS);
 	search.expectCredit([newNode]);
 	assert(attackers.every(({ claims }) => claims > 0));
 }
 
-/** The attacker joins while all nodes are down. They have lost their memory of who leased which exponent. */
+/** The attacker joins while all nodes are down. After the restart they no longer know who leased which exponent. */
 function stealAfterRestart(seed: number): void {
 	const search = new PrimeSearch(seed);
 	search.network.start();
 	search.expectCredit();
 	for (const daemon of search.network.daemons) daemon.down(true, false);
 	search.network.run(MINUTE_MS);
-	const attacker = new Thief({ port: 77, victims: search.ports }, search.network);
+	const attacker = new CreditThief({ port: 77, victims: search.ports }, search.network);
 	for (const daemon of search.network.daemons) daemon.up();
 	search.expectCredit();
 	assert(attacker.claims > 0);
@@ -265,7 +270,7 @@ export const ATTACKS = {
 	"an attacker claims a find while the nodes connect": (seed) => stealAtStart(seed, false),
 	"an attacker with a journal claims a find while the nodes connect": (seed) => stealAtStart(seed, true),
 	"an attacker leases a find while others are asleep": stealFromSleepers,
-	"an attacker delays the finder's message": holdBack,
+	"an attacker delays the finder's message": delayFinder,
 	"several attackers mislead a new node": misleadNewcomer,
 	"an attacker claims a find after a restart": stealAfterRestart,
 } as const satisfies Readonly<Record<string, (seed: number) => void>>;

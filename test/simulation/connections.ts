@@ -1,13 +1,13 @@
-// The simulated connections of src/simulation, with further failures: processes that end, and breaks that both ends notice or only one.
+// The simulated connections of src/simulation, with further failures: processes that end, and broken connections, which one end or both may notice.
 import { type End, type Host, Connections as PlainConnections } from "../../src/simulation/connections.ts";
 import { Archive } from "./archive.ts";
-import { Signed } from "./simulated-crypto.ts";
+import { SignatureCache } from "./simulated-crypto.ts";
 
 export type { Host } from "../../src/simulation/connections.ts";
 
 export class Connections extends PlainConnections {
 	/** The checked signatures and stored batches of this network, shared by all nodes. */
-	readonly signed = new Signed();
+	readonly signatureCache = new SignatureCache();
 	readonly archive = new Archive();
 
 	/** Whether the node makes false statements. */
@@ -17,8 +17,8 @@ export class Connections extends PlainConnections {
 	}
 
 	/** A process has ended. Its connections break, and the other ends notice at once or not at all. */
-	drop(host: Host, isSeen: boolean): void {
-		for (const end of this.ends.values()) if (end.host === host && end.open) this.#break(end, false, isSeen);
+	drop(host: Host, isNoticed: boolean): void {
+		for (const end of this.ends.values()) if (end.host === host && end.open) this.#break(end, false, isNoticed);
 	}
 
 	/** Breaks one connection. Sometimes only one end notices. */

@@ -4,36 +4,36 @@ import { ANNOUNCE_TIMING, ANNOUNCE_FANOUT, ANTI_ENTROPY_INTERVAL_MS } from "../.
 import { LEASE_FANOUT, FORWARD_TIMING } from "../../src/search/shared/lease-gossip.ts";
 import { CATCH_UP_INTERVAL_MS, PRIME_TTL } from "../../src/protocol/base/limits.ts";
 import { Crowd, reachedFromFirst } from "./crowd.ts";
-import { spread, type Method } from "./rumour.ts";
+import { spread, type GossipMethod } from "./gossip-model.ts";
 
 const MINUTE_MS = 60_000;
 const [nodes = 10_000, seed = 1] = process.argv.slice(2).map(Number);
 
-const METHODS: Readonly<Record<string, Method>> = {
+const METHODS: Readonly<Record<string, GossipMethod>> = {
 	"PRIME, to all partners, 3 hops": {
 		fanout: 16,
-		collectedForMs: 0,
+		delayMs: 0,
 		hops: PRIME_TTL + 1,
 		transits: 1,
-		comparedEveryMs: CATCH_UP_INTERVAL_MS,
+		antiEntropyIntervalMs: CATCH_UP_INTERVAL_MS,
 	},
 	[`lease, to ${LEASE_FANOUT}`]: {
 		fanout: LEASE_FANOUT,
-		collectedForMs: FORWARD_TIMING.delayMs,
+		delayMs: FORWARD_TIMING.delayMs,
 		hops: Number.POSITIVE_INFINITY,
 		transits: 1,
-		comparedEveryMs: ANTI_ENTROPY_INTERVAL_MS,
+		antiEntropyIntervalMs: ANTI_ENTROPY_INTERVAL_MS,
 	},
-	[`page, announced to ${ANNOUNCE_FANOUT} and requested`]: {
+	[`batch, announced to ${ANNOUNCE_FANOUT} and requested`]: {
 		fanout: ANNOUNCE_FANOUT,
-		collectedForMs: ANNOUNCE_TIMING.delayMs,
+		delayMs: ANNOUNCE_TIMING.delayMs,
 		hops: Number.POSITIVE_INFINITY,
 		transits: 3,
-		comparedEveryMs: ANTI_ENTROPY_INTERVAL_MS,
+		antiEntropyIntervalMs: ANTI_ENTROPY_INTERVAL_MS,
 	},
 };
 
-const crowd = new Crowd({ nodes, seed, reachableShare: 0.6, staysMs: 120 * MINUTE_MS });
+const crowd = new Crowd({ nodes, seed, reachableShare: 0.6, meanUptimeMs: 120 * MINUTE_MS });
 for (const minutes of [11, 20, 40, 60]) {
 	crowd.clock.runUntil(minutes * MINUTE_MS);
 	report(`after ${minutes} min`);
@@ -41,8 +41,8 @@ for (const minutes of [11, 20, 40, 60]) {
 console.log(`of ${crowd.dials - crowd.failures} links so far ${crowd.relayed} needed a relay`);
 const graph = crowd.graph();
 for (const [name, method] of Object.entries(METHODS)) {
-	const { reachedShare, halfAfterMs, mostAfterMs, allAfterMs, copies } = spread(graph, method, crowd.chance);
-	const times = [halfAfterMs, mostAfterMs, allAfterMs].map((ms) => `${(ms / 1_000).toFixed(1)} s`).join(", ");
+	const { reachedShare, p50Ms, p99Ms, p999Ms, copies } = spread(graph, method, crowd.random);
+	const times = [p50Ms, p99Ms, p999Ms].map((ms) => `${(ms / 1_000).toFixed(1)} s`).join(", ");
 	console.log(
 		`${name}: reaches ${(100 * reachedShare).toFixed(2)} %, half and 99 % of them and all after ${times}; each receives ${copies.toFixed(1)} copies`,
 	);
@@ -59,8 +59,8 @@ function report(when: string): void {
 	const links = crowd.graph();
 	const degrees = links.map(({ length }) => length).sort((a, b) => a - b);
 	const mean = degrees.reduce((sum, degree) => sum + degree, 0) / nodes;
-	const fewest = degrees[Math.floor(nodes / 100)];
+	const firstPercentile = degrees[Math.floor(nodes / 100)];
 	console.log(
-		`${when}: ${reachedFromFirst(links)} of ${nodes} are one network; links a node ${mean.toFixed(1)}, 99 % have ${fewest} or more`,
+		`${when}: ${reachedFromFirst(links)} of ${nodes} are one network; links per node ${mean.toFixed(1)}, 99 % have ${firstPercentile} or more`,
 	);
 }

@@ -4,14 +4,23 @@ import { expect, it } from "vitest";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 
-function liveWithFew({ nodes, links, to }: { readonly nodes: number; readonly links: number; readonly to: number }): void {
-	const network = new SharedNetwork({ seed: 7, nodes, links, degree: 1, from: 20_000, to, secondsPerTest: 0.5, isWatched: nodes < 50 });
+function expectSearchAndRelinking({ nodes, links, to }: { readonly nodes: number; readonly links: number; readonly to: number }): void {
+	const network = new SharedNetwork({
+		seed: 7,
+		nodes,
+		links,
+		degree: 1,
+		from: 20_000,
+		to,
+		secondsPerTest: 0.5,
+		checksInvariants: nodes < 50,
+	});
 	const linksOfEach = (): number[] => network.daemons.filter(({ isUp }) => isUp).map(({ openLinks }) => openLinks);
 	network.start(5_000);
 	network.untilSettled(600_000);
 	network.run(60_000);
 	// If there is less work than nodes, few keys become trusted, and the batches of the others need not reach every node.
-	if (nodes < 50) network.expectAlike();
+	if (nodes < 50) network.expectSameDatabases();
 	else network.expectAgreement();
 	const lost = network.daemons.filter((_, index) => index % 4 === 1);
 	for (const daemon of lost) daemon.down(true);
@@ -25,16 +34,16 @@ function liveWithFew({ nodes, links, to }: { readonly nodes: number; readonly li
 }
 
 it("twelve nodes with two links each finish a range, have the same results, and replace lost links", () => {
-	liveWithFew({ nodes: 12, links: 2, to: 21_000 });
+	expectSearchAndRelinking({ nodes: 12, links: 2, to: 21_000 });
 });
 
 it("a hundred nodes with three links each do so too", { tags: "long", timeout: 600_000 }, () => {
-	liveWithFew({ nodes: 100, links: 3, to: 20_200 });
+	expectSearchAndRelinking({ nodes: 100, links: 3, to: 20_200 });
 });
 
-it("in a network of twelve nodes with two links each, a test broadcast reaches at least ten others", () => {
+it("in a network of twelve nodes with two links each, a test broadcast reaches at least ten others on average", () => {
 	for (const seed of seedsOf(5, 50)) {
-		const searchOptions = { from: 300_000, to: null, secondsPerTest: 60, isWatched: false };
+		const searchOptions = { from: 300_000, to: null, secondsPerTest: 60, checksInvariants: false };
 		const network = new SharedNetwork({ seed, nodes: 12, links: 2, degree: 1, ...searchOptions });
 		for (const daemon of network.daemons) {
 			daemon.up();
@@ -43,17 +52,17 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 		network.run(60_000);
 		const reached = network.daemons.map((sender) => {
 			const { messageId } = sender.node.base;
-			const heard = new Set<number>();
+			const receivers = new Set<number>();
 			for (const daemon of network.daemons)
 				daemon.onOutput = (output) => {
-					const isIt =
+					const isBroadcast =
 						output.type === "message-received" && output.message.msg_originator === sender.port && output.message.msg_id === messageId;
-					if (isIt && daemon !== sender) heard.add(daemon.port);
+					if (isBroadcast && daemon !== sender) receivers.add(daemon.port);
 				};
 			sender.feed({ type: "rumour", ttl: 2 });
 			network.run(1_000);
-			return heard.size;
+			return receivers.size;
 		});
-		expect(reached.reduce((sum, heard) => sum + heard) / 12, `seed ${seed}: ${reached.join(" ")}`).toBeGreaterThanOrEqual(10);
+		expect(reached.reduce((sum, count) => sum + count) / 12, `seed ${seed}: ${reached.join(" ")}`).toBeGreaterThanOrEqual(10);
 	}
 });

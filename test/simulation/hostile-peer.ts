@@ -1,10 +1,10 @@
-// The common part of all hostile peers: they dial their victims again and again, greet them, and act every two seconds.
+// A base class for hostile peers: it dials its victims until it is connected, sends each a PING, and calls act() every two seconds.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { parseMessage, type Received } from "../../src/protocol/messages/parse.ts";
 
-const ACT_EVERY_MS = 2_000;
+const ACT_INTERVAL_MS = 2_000;
 
 export interface HostileOptions {
 	readonly port: number;
@@ -32,7 +32,7 @@ export abstract class HostilePeer implements Host {
 	/** Dials these nodes, and begins to act. */
 	protected begin(victims: readonly number[]): void {
 		for (const victim of victims) this.simulation.connections.dial(this, `127.0.0.1:${victim}`);
-		this.#actAgain();
+		this.#actPeriodically();
 	}
 
 	opened({ link }: LinkOpened): void {
@@ -41,7 +41,7 @@ export abstract class HostilePeer implements Host {
 	}
 
 	dialFailed(address: string): void {
-		this.simulation.clock.after(ACT_EVERY_MS, () => this.simulation.connections.dial(this, address));
+		this.simulation.clock.after(ACT_INTERVAL_MS, () => this.simulation.connections.dial(this, address));
 	}
 
 	closed(link: number): void {
@@ -62,8 +62,8 @@ export abstract class HostilePeer implements Host {
 		this.simulation.connections.send(link, parseMessage(JSON.stringify({ msg_type, ...ids, ttl: 0, data })));
 	}
 
-	#actAgain(): void {
+	#actPeriodically(): void {
 		this.act();
-		this.simulation.clock.after(ACT_EVERY_MS, () => this.#actAgain());
+		this.simulation.clock.after(ACT_INTERVAL_MS, () => this.#actPeriodically());
 	}
 }

@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import type { Core } from "../../src/node/core.ts";
 import type { Input, Output } from "../../src/node/events.ts";
-import { SilenceCheck } from "./hearing.ts";
+import { EvictionCheck } from "./eviction-check.ts";
 import type { Recipient } from "../../src/protocol/events.ts";
 import { SUSPENDED_MS, EVICT_INTERVAL_MS, MAX_PEERS, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
 import { MAX_FORWARDED_TTL, MAX_UNVERIFIED_CLAIMS } from "../../src/protocol/limits.ts";
@@ -29,7 +29,7 @@ const SURELY_SUSPENDED_MS = EVICT_INTERVAL_MS + SUSPENDED_MS;
 /** A lease is counted from the check of its signature, which may be this late after a suspension. */
 const LEASE_LAG_MS = 20_000;
 /** The end of a lease is noticed within this time. */
-const LAPSE_LAG_MS = 1_500;
+const EXPIRY_LAG_MS = 1_500;
 
 export interface InvariantsDependencies {
 	/** How many messages wait to be read, by link. */
@@ -39,18 +39,18 @@ export interface InvariantsDependencies {
 }
 
 export class Invariants {
-	readonly #own: number;
+	readonly #ownId: number;
 	readonly #core: Core;
 	readonly #node: Node;
 	readonly #isLiar: (peer: number) => boolean;
-	/** The ids of processed messages by their originator; for signed messages by its negative. */
+	/** The ids of processed messages by their originator's id, which is negated for signed messages. */
 	readonly #processed = new Map<number, Set<number>>();
 	/** The links that are closed in this step. */
-	readonly #ending = new Set<number>();
-	readonly #silence: SilenceCheck;
+	readonly #closingLinks = new Set<number>();
+	readonly #evictions: EvictionCheck;
 	/** When the latest received lease of each key ends. */
 	readonly #leasedUntil = new Map<string, number>();
-	readonly #bound = new Map<number, number>();
+	readonly #peerOfLink = new Map<number, number>();
 	/** The exponents that PRIMEs of other nodes have announced. */
 	readonly #announced = new Set<number>();
 	/** The exponents that the batches of each other key claim to give primes. */
@@ -60,16 +60,16 @@ export class Invariants {
 	#suspendedMs = 0;
 	#expectedWake = Number.POSITIVE_INFINITY;
 	#asleepSince: number | null = null;
-	/** When to check the next time that silent peers are evicted. */
-	#lookAt = 0;
+	/** When to check next that silent peers have been evicted. */
+	#nextEvictionCheckAt = 0;
 	#largest = 2;
 	#steps = 0;
 
-	constructor(own: number, core: Core, { unread, isLiar }: InvariantsDependencies) {
-		this.#own = own;
+	constructor(ownId: number, core: Core, { unread, isLiar }: InvariantsDependencies) {
+		this.#ownId = ownId;
 		this.#core = core;
 		this.#node = core.node;
-		this.#silence = new SilenceCheck(unread);
+		this.#evictions = new EvictionCheck(unread);
 		this.#isLiar = isLiar;
 	}
 
@@ -82,22 +82,22 @@ export class Invariants {
 		}
 		if (input.type === "start")
 			for (const prime of input.restored.node.primes)
-				if (prime.finder === this.#own) this.#finds.add(`${prime.exponent} ${prime.message!.msg_id}`);
+				if (prime.finder === this.#ownId) this.#finds.add(`${prime.exponent} ${prime.message!.msg_id}`);
 				else this.#announced.add(prime.exponent);
 		if (message?.msg_type === "LEASE")
 			for (const { key, seconds } of message.data)
 				this.#leasedUntil.set(key, Math.max(this.#leasedUntil.get(key) ?? 0, now + seconds * 1_000 + LEASE_LAG_MS));
-		this.#silence.suspended(now, this.#suspendedTime(now, input));
-		this.#ending.clear();
-		for (const output of outputs) if (output.type === "close-link") this.#ending.add(output.link);
+		this.#evictions.onSuspended(now, this.#suspendedTime(now, input));
+		this.#closingLinks.clear();
+		for (const output of outputs) if (output.type === "close-link") this.#closingLinks.add(output.link);
 		let cause = message;
 		for (const output of outputs) {
 			// A signed PRIME is processed when its signature is checked.
 			if (output.type === "message-received") cause = output.message;
-			this.#output(now, output, cause, input.type === "received" ? input.link : null);
+			this.#checkOutput(now, output, cause, input.type === "received" ? input.link : null);
 		}
-		this.#time(now, input);
-		if (input.type === "timer") this.#leases(now);
+		this.#checkTimers(now, input);
+		if (input.type === "timer") this.#checkLeases(now);
 		const { base, claims } = this.#node;
 		const { largest } = base.primes;
 		const { peers } = base;
@@ -105,35 +105,35 @@ export class Invariants {
 		assert(largest.exponent >= this.#largest, "the largest shrank");
 		this.#largest = largest.exponent;
 		assert(claims.unverified.length <= MAX_UNVERIFIED_CLAIMS && peers.size <= MAX_PEERS, "a table is too long");
-		if (++this.#steps % 16 === 0) this.#bindings();
+		if (++this.#steps % 16 === 0) this.#checkLinks();
 	}
 
-	#output(now: number, output: Output, message: AnyMessage | null, link: number | null): void {
-		if (output.type === "message-received") this.#heard(now, output, link);
-		else if (output.type === "send") this.#sent(output.to, output.message, message);
+	#checkOutput(now: number, output: Output, message: AnyMessage | null, link: number | null): void {
+		if (output.type === "message-received") this.#checkReceived(now, output, link);
+		else if (output.type === "send") this.#checkSent(output.to, output.message, message);
 		else if (output.type === "ban")
 			assert(Number(output.host.replace("node", "")) >= FIRST_LIAR, `an honest node is banned: ${output.host}`);
-		else if (output.type === "close-link") this.#hungUp(output.link, output.reason);
-		else if (output.type === "store") this.#kept(output.change);
+		else if (output.type === "close-link") this.#checkClosed(output.link, output.reason);
+		else if (output.type === "store") this.#recordClaims(output.change);
 		else if (output.type === "event") {
-			if (output.event === "prime-found") this.#found(output.facts.exponent, output.facts.msg_id);
+			if (output.event === "prime-found") this.#checkFound(output.facts.exponent, output.facts.msg_id);
 			if (output.event === "key-wrong" || output.event === "key-forked") this.#claimedBy.delete(output.facts.key);
 			// On a new link a peer may count from 0 again, so its earlier messages are forgotten.
 			if (output.event === "link-opened") this.#processed.delete(output.facts.peer);
-			if (output.event === "peer-joined") this.#silence.heard(now, output.facts.peer);
-			if (output.event === "peer-evicted") this.#silence.evicted(now, output.facts.peer);
+			if (output.event === "peer-joined") this.#evictions.onSeen(now, output.facts.peer);
+			if (output.event === "peer-evicted") this.#evictions.onEvicted(now, output.facts.peer);
 		}
 	}
 
 	/** A node may announce only primes that it did not know of. */
-	#found(exponent: number, id: number): void {
+	#checkFound(exponent: number, id: number): void {
 		const isKnownPrime = this.#announced.has(exponent) || [...this.#claimedBy.values()].some((exponents) => exponents.includes(exponent));
 		if (isKnownPrime) assert.fail(`a node announced a prime that it already knew: ${exponent}`);
 		this.#finds.add(`${exponent} ${id}`);
 	}
 
-	/** Remembers the primes that keys claim that are not rejected. */
-	#kept({ dropKeys = [], batches = [] }: SearchChange): void {
+	/** Remembers which primes are claimed in stored batches, except by this node and by rejected keys. */
+	#recordClaims({ dropKeys = [], batches = [] }: SearchChange): void {
 		for (const key of dropKeys) this.#claimedBy.delete(key);
 		for (const { batch } of batches) {
 			const primes = recordsOf(batch).filter(claimsPrime);
@@ -145,23 +145,23 @@ export class Invariants {
 		}
 	}
 
-	#hungUp(link: number, reason: string): void {
-		const peer = this.#bound.get(link) ?? FIRST_LIAR;
+	#checkClosed(link: number, reason: string): void {
+		const peer = this.#peerOfLink.get(link) ?? FIRST_LIAR;
 		assert(reason !== "too many faults" || peer >= FIRST_LIAR || this.#isLiar(peer), `an honest node is penalized: ${peer}`);
 	}
 
 	/** link: null for a signed PRIME, which is processed when its signature is checked. */
-	#heard(now: number, { message, duplicate }: Extract<Output, { readonly type: "message-received" }>, link: number | null): void {
+	#checkReceived(now: number, { message, duplicate }: Extract<Output, { readonly type: "message-received" }>, link: number | null): void {
 		assert(this.#node.base.awake, "received a message while asleep");
-		// A signed PRIME is processed later than its sender was last seen.
-		if (!isSignedPrime(message)) this.#silence.heard(now, message.msg_forwarder);
-		if (link !== null) this.#bound.set(link, message.msg_forwarder);
-		if (link !== null) this.#silence.bound(link, message.msg_forwarder);
-		// After the loss of its database, others tell a node of its own finds.
-		if (message.msg_type === "PRIME" && message.msg_originator === this.#own) this.#finds.add(`${message.data} ${message.msg_id}`);
+		// A signed PRIME is processed some time after it arrived, so its sender was not seen just now.
+		if (!isSignedPrime(message)) this.#evictions.onSeen(now, message.msg_forwarder);
+		if (link !== null) this.#peerOfLink.set(link, message.msg_forwarder);
+		if (link !== null) this.#evictions.onBound(link, message.msg_forwarder);
+		// After the loss of its database, a node receives its own finds from others.
+		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId) this.#finds.add(`${message.data} ${message.msg_id}`);
 		if (duplicate) return;
 		if (message.msg_type === "PRIME") this.#announced.add(message.data);
-		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now) this.#silence.heard(now, message.msg_originator);
+		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now) this.#evictions.onSeen(now, message.msg_originator);
 		// Liars may have used the ids of naive nodes, which count from 0. And an old PRIME with ttl 0 may have been forgotten, but is not forwarded again.
 		if (message.msg_originator >= FIRST_NAIVE || message.ttl === 0) return;
 		// A signed message is remembered separately, because copies without the signature may have arrived before.
@@ -172,27 +172,27 @@ export class Invariants {
 		processed.add(message.msg_id);
 	}
 
-	#sent(to: readonly Recipient[], sent: AnyMessage, cause: AnyMessage | null): void {
+	#checkSent(to: readonly Recipient[], sent: AnyMessage, cause: AnyMessage | null): void {
 		assert(this.#node.base.awake, "sent while asleep");
-		assert(sent.msg_forwarder === this.#own);
+		assert(sent.msg_forwarder === this.#ownId);
 		const links = to.map(({ link }) => link);
 		for (const link of links)
-			if (sent.msg_type !== "PONG" && this.#node.links.get(link) === undefined && !this.#ending.has(link))
+			if (sent.msg_type !== "PONG" && this.#node.links.get(link) === undefined && !this.#closingLinks.has(link))
 				assert.fail(`sent on an unknown link: ${sent.msg_type}`);
 		if (sent.msg_type === "PING" || sent.msg_type === "PONG") assert(links.length === 1 && sent.ttl === 0);
-		if (sent.msg_type !== "PRIME") return this.#sentShared(sent);
-		if (sent.msg_originator === this.#own && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`))
+		if (sent.msg_type !== "PRIME") return this.#checkNotForwarded(sent);
+		if (sent.msg_originator === this.#ownId && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`))
 			assert.fail(`announced a prime that it did not find: ${sent.data} ${sent.msg_id}`);
 		const isForwarded = cause?.msg_type === "PRIME" && cause.msg_id === sent.msg_id && cause.msg_originator === sent.msg_originator;
 		if (!isForwarded) {
 			// A PRIME that is not forwarded was created here, or has ttl 0.
-			if (sent.msg_originator !== this.#own) assert.equal(sent.ttl, 0);
+			if (sent.msg_originator !== this.#ownId) assert.equal(sent.ttl, 0);
 			return;
 		}
-		const isHandOver = links.length === 1 && sent.ttl === 0 && this.#bound.get(links[0]!) === cause.msg_forwarder;
-		assert(!isHandOver, "a prime went back to its sender");
+		const isSentBack = links.length === 1 && sent.ttl === 0 && this.#peerOfLink.get(links[0]!) === cause.msg_forwarder;
+		assert(!isSentBack, "a prime went back to its sender");
 		const ttl = Math.min(cause.ttl, MAX_FORWARDED_TTL) - 1;
-		assert.deepEqual(unsigned(sent), { ...unsigned(cause), msg_forwarder: this.#own, ttl });
+		assert.deepEqual(unsigned(sent), { ...unsigned(cause), msg_forwarder: this.#ownId, ttl });
 		assert(!isSigned(sent) || sent.msg_originator_sig === cause.msg_originator_sig);
 		for (const link of links) {
 			const peer = this.#node.links.get(link)?.peer;
@@ -201,32 +201,32 @@ export class Invariants {
 		}
 	}
 
-	/** Messages of the shared search are never forwarded. */
-	#sentShared(sent: AnyMessage): void {
-		assert(sent.msg_originator === this.#own && sent.ttl === 0);
+	/** Only PRIMEs are ever forwarded. */
+	#checkNotForwarded(sent: AnyMessage): void {
+		assert(sent.msg_originator === this.#ownId && sent.ttl === 0);
 	}
 
-	/** For how long the node was suspended, at least. */
+	/** A lower bound on how long the node was suspended before this input. */
 	#suspendedTime(now: number, input: Input): number {
 		const lateMs = input.type === "timer" ? now - this.#expectedWake : 0;
-		const isAwoken = (input.type === "wake-up" || input.type === "reset") && this.#asleepSince !== null;
-		if (isAwoken) return now - this.#asleepSince!;
+		const isWakingUp = (input.type === "wake-up" || input.type === "reset") && this.#asleepSince !== null;
+		if (isWakingUp) return now - this.#asleepSince!;
 		return lateMs > SURELY_SUSPENDED_MS ? lateMs - EVICT_INTERVAL_MS : 0;
 	}
 
 	/** No lease lasts longer than it says. */
-	#leases(now: number): void {
+	#checkLeases(now: number): void {
 		const { shared } = this.#core;
 		if (shared === null || !this.#node.base.awake) return;
 		for (const { key: number, until } of shared.scheduler.leases.held()) {
 			const { key } = shared.journals.table.get(number);
-			if (until <= now - LAPSE_LAG_MS) assert.fail(`the lease of ${key} lasts ${now - until} ms too long`);
+			if (until <= now - EXPIRY_LAG_MS) assert.fail(`the lease of ${key} lasts ${now - until} ms too long`);
 			if (until > this.#leasedUntil.get(key)!) assert.fail(`the lease of ${key} lasts longer than it says`);
 		}
 	}
 
 	/** Each wake-up schedules a later one, and silent peers are evicted in time. */
-	#time(now: number, input: Input): void {
+	#checkTimers(now: number, input: Input): void {
 		if (input.type === "sleep") {
 			this.#asleepSince ??= now;
 			this.#suspendedMs += Math.max(0, now - this.#expectedWake);
@@ -240,18 +240,18 @@ export class Invariants {
 		const timerAt = this.#node.timerAt();
 		if (input.type === "timer" && this.#node.base.awake && timerAt <= now)
 			assert.fail(`the timer is due at once again: ${timerAt} at ${now}`);
-		if (input.type === "timer" && this.#node.base.awake && now >= this.#lookAt) {
-			this.#lookAt = now + EVICT_INTERVAL_MS;
-			const mostMs = STALE_AFTER_MS + EVICT_INTERVAL_MS + LAG_MS + this.#suspendedMs;
+		if (input.type === "timer" && this.#node.base.awake && now >= this.#nextEvictionCheckAt) {
+			this.#nextEvictionCheckAt = now + EVICT_INTERVAL_MS;
+			const maxMs = STALE_AFTER_MS + EVICT_INTERVAL_MS + LAG_MS + this.#suspendedMs;
 			for (const { id, lastSeenAt } of this.#node.base.peers.values())
-				if (now - lastSeenAt > mostMs)
+				if (now - lastSeenAt > maxMs)
 					assert.fail(`not evicted: ${id}, last seen ${now - lastSeenAt} ms ago, suspended for ${this.#suspendedMs}`);
 		}
 		this.#expectedWake = timerAt;
 	}
 
 	/** Every link with a known node belongs to a listed peer, and each peer has at most two. */
-	#bindings(): void {
+	#checkLinks(): void {
 		const links = new Map<number, number>();
 		for (const link of this.#node.links.values()) if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
 		for (const [peer, count] of links) {

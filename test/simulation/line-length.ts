@@ -49,6 +49,6 @@ function headLength([key, seq, hash]: Head): number {
 /** The number of digits of an integer from 0 up. */
 function digits(value: number): number {
 	let count = 1;
-	for (let least = 10; value >= least; least *= 10) count++;
+	for (let threshold = 10; value >= threshold; threshold *= 10) count++;
 	return count;
 }

@@ -1,4 +1,4 @@
-// An honest but minimal node: it answers, and forwards everything with all its fields, without any check. Other nodes must not penalize it for that.
+// An honest but minimal node: it answers PINGs, and forwards every PRIME with all its fields, without any check. Other nodes must not penalize it for that.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";

@@ -3,16 +3,16 @@ import { describe, expect, it } from "vitest";
 import { Network } from "./network.ts";
 import type { NetworkOptions } from "./network.ts";
 import { seedsOf } from "./seeds.ts";
-import { commandOf, failure, planOf } from "./storm.ts";
-import { failedStorms } from "./storms.ts";
+import { commandOf, failureOf, planOf } from "./storm.ts";
+import { failedStorms } from "./storm-runner.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { isLong } from "../long.ts";
 
 const seeds = seedsOf(10, 50);
 
-function live(options: NetworkOptions, story: (network: Network) => void): void {
+function simulate(options: NetworkOptions, scenario: (network: Network) => void): void {
 	try {
-		story(new Network(options));
+		scenario(new Network(options));
 	} catch (error) {
 		throw new Error(`seed ${options.seed}, ${options.nodes} nodes, ${options.liars} liars`, { cause: error });
 	}
@@ -25,7 +25,7 @@ describe("a network", () => {
 		() => {
 			const earlierFailures = isLong ? failedStorms() : failedStorms().slice(-3);
 			for (const plan of [...earlierFailures, ...seedsOf(3, 200).map(planOf)]) {
-				const error = failure(plan);
+				const error = failureOf(plan);
 				if (error !== null) throw new Error(commandOf(plan), { cause: error });
 			}
 		},
@@ -33,24 +33,24 @@ describe("a network", () => {
 
 	it("of thirty nodes agrees on the largest prime after many failures", { timeout: 600_000 }, () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
-			live({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
+			simulate({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();
-				network.suffer(40_000);
-				network.heal(400_000);
-				network.agree();
+				network.injectFaults(40_000);
+				network.recover(400_000);
+				network.expectAgreement();
 			});
 		}
 	});
 
-	it("of four nodes that each know only the previous one is fully connected and agrees within 30 s", () => {
+	it("of four nodes that each know only the previous one is fully connected within 30 s, and agrees on the largest prime", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
-				for (const daemon of network.daemons) network.clock.after(network.chance.between(0, 2_000), () => daemon.up());
+			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
+				for (const daemon of network.daemons) network.clock.after(network.random.between(0, 2_000), () => daemon.up());
 				network.clock.runUntil(32_000);
 				for (const { node } of network.daemons) expect(node.base.peers.linked()).toHaveLength(3);
-				for (const daemon of network.daemons) daemon.findNoMore();
+				for (const daemon of network.daemons) daemon.stopFindingPrimes();
 				network.clock.runUntil(40_000);
-				const { exponent } = network.agree();
+				const { exponent } = network.expectAgreement();
 				expect(exponent).toBeGreaterThan(13);
 				expect(isKnownMersenne(exponent)).toBe(true);
 			});
@@ -59,25 +59,25 @@ describe("a network", () => {
 
 	it("of four nodes that are started an hour apart agrees, too", () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 15))) {
-			live({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
-				const order = [...network.daemons].sort(() => network.chance.next() - 0.5);
+			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
+				const order = [...network.daemons].sort(() => network.random.next() - 0.5);
 				for (const [index, daemon] of order.entries()) network.clock.at(index * 3_600_000, () => daemon.up());
 				network.clock.runUntil(3 * 3_600_000 + 30_000);
 				for (const { node } of network.daemons) expect(node.base.peers.linked()).toHaveLength(3);
 				network.clock.runUntil(3 * 3_600_000 + 120_000);
-				expect(network.agree().exponent).toBe(9_941);
+				expect(network.expectAgreement().exponent).toBe(9_941);
 			});
 		}
 	});
 
 	it("evicts a killed node within 12 s, and reconnects to it within 5 s after its restart", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
+			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();
 				network.clock.runUntil(40_000);
-				const victim = network.chance.pick(network.daemons);
+				const victim = network.random.pick(network.daemons);
 				const others = network.daemons.filter((daemon) => daemon !== victim);
-				victim.down(network.chance.happens(0.5));
+				victim.down(network.random.happens(0.5));
 				network.clock.runUntil(52_000);
 				for (const { node } of others) expect(node.base.peers.get(victim.port)).toBeUndefined();
 				network.clock.runUntil(55_000);

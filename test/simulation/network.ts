@@ -1,4 +1,4 @@
-// Simulates a network in virtual time from one seed: first with failures, and then without, when all nodes must agree.
+// Simulates a network in virtual time from one seed: first with injected faults, then without. In the end all nodes must agree.
 import { strict as assert } from "node:assert";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
@@ -7,8 +7,8 @@ import type { SimulatedDaemonOptions, SimulationDependencies } from "./simulated
 import { FIRST_LIAR, FIRST_NAIVE } from "./invariants.ts";
 import { Liar } from "./liar.ts";
 import { NaiveNode } from "./naive-node.ts";
-import { FAULTS, happen } from "./troubles.ts";
-import type { Trouble } from "./troubles.ts";
+import { FAULTS, injectFault } from "./faults.ts";
+import type { Fault } from "./faults.ts";
 import { Connections } from "./connections.ts";
 import { residueOf } from "./residues.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
@@ -26,7 +26,7 @@ export interface NetworkOptions {
 	readonly largestTestable: number;
 	/** Options of a shared search; by default each node searches alone. */
 	readonly searchOptions?: Partial<SimulatedDaemonOptions>;
-	/** Planted faults of each node. */
+	/** Options that a mutation (mutations.ts) sets for each node. */
 	readonly daemonOptions?: Partial<SimulatedDaemonOptions>;
 }
 
@@ -34,7 +34,7 @@ const FIRST_PORT = 5_001;
 
 export class Network {
 	readonly clock = new Clock();
-	readonly chance: SeededRandom;
+	readonly random: SeededRandom;
 	readonly connections: Connections;
 	daemons: SimulatedDaemon[] = [];
 	readonly #options: NetworkOptions;
@@ -46,10 +46,10 @@ export class Network {
 
 	constructor(options: NetworkOptions) {
 		this.#options = options;
-		this.chance = new SeededRandom(options.seed);
+		this.random = new SeededRandom(options.seed);
 		// Half of the seeds simulate nodes on one machine, the others nodes on many machines that advertise their addresses.
 		this.#isLocal = options.seed % 2 === 0;
-		this.connections = new Connections(this.clock, this.chance, this.#isLocal);
+		this.connections = new Connections(this.clock, this.random, this.#isLocal);
 		for (let index = 0; index < options.nodes; index++) this.addNode();
 		for (let index = 0; index < (options.naive ?? 0); index++) {
 			const peers = [this.#address(0), this.#address(options.nodes - 1)];
@@ -59,65 +59,65 @@ export class Network {
 
 	/** Adds a node that knows the one before it. */
 	addNode(): SimulatedDaemon {
-		const { daemons, chance } = this;
+		const { daemons, random } = this;
 		const { isChain, largestTestable, searchOptions, daemonOptions } = this.#options;
 		const index = this.#nodes++;
-		const before = daemons.slice(-1).map(({ port }) => this.#address(port - FIRST_PORT));
-		const another = index > 1 && !isChain ? [this.#address(chance.integer(0, index - 2))] : [];
+		const previous = daemons.slice(-1).map(({ port }) => this.#address(port - FIRST_PORT));
+		const another = index > 1 && !isChain ? [this.#address(random.integer(0, index - 2))] : [];
 		const advertise = this.#isLocal ? null : this.#address(index);
 		const daemon = new SimulatedDaemon(
-			{ id: FIRST_PORT + index, peers: [...before, ...another], advertise, largestTestable, ...searchOptions, ...daemonOptions },
+			{ id: FIRST_PORT + index, peers: [...previous, ...another], advertise, largestTestable, ...searchOptions, ...daemonOptions },
 			this.#simulation,
 		);
 		daemons.push(daemon);
 		return daemon;
 	}
 
-	/** Removes the last node, which no other one has as a configured peer, forever. */
-	loseOne(): void {
+	/** Permanently removes the last node, which is no other node's configured peer. */
+	removeLastNode(): void {
 		for (const lost of this.daemons.slice(-1)) lost.down(true);
 		this.daemons = this.daemons.slice(0, -1);
 	}
 
 	get #simulation(): SimulationDependencies {
-		const { clock, chance, connections } = this;
-		return { clock, chance, connections };
+		const { clock, random, connections } = this;
+		return { clock, random, connections };
 	}
 
 	#address(index: number): string {
 		return `${this.#isLocal ? "127.0.0.1" : `node${FIRST_PORT + index}`}:${FIRST_PORT + index}`;
 	}
 
-	/** Lets something fail every few seconds. */
-	suffer(forMs: number, troubles: readonly Trouble[] = FAULTS): void {
-		const { chance, clock, connections } = this;
+	/** Starts the liars, and injects a random fault every few seconds. */
+	injectFaults(forMs: number, faults: readonly Fault[] = FAULTS): void {
+		const { random, clock, connections } = this;
 		const ports = [...this.daemons, ...this.#naive].map(({ port }) => port);
-		connections.maxDelayMs = chance.pick([5, 50, 1_000]);
+		connections.maxDelayMs = random.pick([5, 50, 1_000]);
 		this.#liars = Array.from({ length: this.#options.liars }, (_, index) => new Liar(FIRST_LIAR + index, ports, this.#simulation));
 		const end = clock.now + forMs;
 		while (clock.now < end) {
-			clock.runUntil(Math.min(end, clock.now + chance.between(100, 6_000)));
-			const daemon = chance.pick(this.daemons);
-			if (troubles.length > 0) happen(chance.pick(troubles), { clock, chance, connections, daemons: this.daemons, daemon });
+			clock.runUntil(Math.min(end, clock.now + random.between(100, 6_000)));
+			const daemon = random.pick(this.daemons);
+			if (faults.length > 0) injectFault(random.pick(faults), { clock, random, connections, daemons: this.daemons, daemon });
 		}
 	}
 
-	/** Ends all failures, and lets no node find more primes. The liars stay. */
-	mend(): void {
+	/** Ends all faults. Nodes that search alone stop finding primes. The liars stay. */
+	stopFaults(): void {
 		this.connections.silent.clear();
 		this.connections.maxDelayMs = 20;
 		for (const daemon of this.daemons) {
-			daemon.ledger.isFull = false;
+			daemon.database.isFull = false;
 			daemon.up();
 			daemon.feed({ type: "wake-up" });
-			if (this.#options.searchOptions === undefined) daemon.findNoMore();
+			if (this.#options.searchOptions === undefined) daemon.stopFindingPrimes();
 		}
 	}
 
-	/** Runs the network without failures and liars, so that all nodes can agree. */
-	heal(forMs: number): void {
+	/** Runs the network without faults and liars, so that all nodes can agree. */
+	recover(forMs: number): void {
 		for (const liar of this.#liars) liar.leave();
-		this.mend();
+		this.stopFaults();
 		this.run(forMs);
 	}
 
@@ -129,7 +129,7 @@ export class Network {
 	 * Expects that a shared search is complete, that all nodes have the same correct results, and that their databases have the same batches. A node that
 	 * lost its database while it was disconnected may have forked its journal, but no other key may be rejected.
 	 */
-	expectSettled(from: number, to: number): void {
+	expectResolved(from: number, to: number): void {
 		let isForked = false;
 		for (const { port, core } of this.daemons) {
 			const { evidence, journals } = core.shared!;
@@ -139,17 +139,17 @@ export class Network {
 			}
 			for (const exponent of primesBetween(from, to + 1)) {
 				const state = evidence.knowledge.state(exponent);
-				const right = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
-				assert(right.includes(state), `${port} says ${state} of M${exponent}`);
+				const correctStates = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
 				for (const { res64 } of evidence.knowledge.records(exponent)) assert(res64 === null || res64 === residueOf(exponent));
 			}
 		}
-		const contents = new Set(this.daemons.map(({ ledger }) => ledger.contents));
-		assert(isForked || contents.size === 1, `ledgers differ: ${[...contents].join(" | ")}`);
+		const contents = new Set(this.daemons.map(({ database }) => database.contents));
+		assert(isForked || contents.size === 1, `databases differ: ${[...contents].join(" | ")}`);
 	}
 
 	/** Expects that all nodes know the same largest prime, and that each pair has one link. Returns that prime. */
-	agree(): { readonly exponent: number; readonly finder: number } {
+	expectAgreement(): { readonly exponent: number; readonly finder: number } {
 		// The first prime has no finder, because every node knows it from the start.
 		const views = this.daemons.map(({ node }) => {
 			const { exponent, message, finder } = node.base.primes.largest;
@@ -160,8 +160,8 @@ export class Network {
 		for (const { node } of this.daemons)
 			for (const link of node.links.values()) assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
 		for (const [index, { node, port }] of this.daemons.entries()) {
-			const before = this.daemons[index - 1];
-			if (before !== undefined) assert(node.base.peers.has(before.port), `${port} has lost its configured peer`);
+			const previous = this.daemons[index - 1];
+			if (previous !== undefined) assert(node.base.peers.has(previous.port), `${port} has lost its configured peer`);
 		}
 		return this.daemons[0]!.node.base.primes.largest;
 	}

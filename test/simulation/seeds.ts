@@ -4,10 +4,10 @@ import { isLong } from "../long.ts";
 
 const { GIMPS_SEED, GIMPS_SEEDS } = process.env;
 
-/** few, more: a number of seeds from 1 on, or the seeds themselves. */
-export function seedsOf(few: number | readonly number[], more: number | readonly number[] = few): number[] {
+/** `quick` is for `npm test`, `long` for `npm run test:all`. Each is a list of seeds, or a number N for the seeds 1 to N. */
+export function seedsOf(quick: number | readonly number[], long: number | readonly number[] = quick): number[] {
 	if (GIMPS_SEED !== undefined) return [Number(GIMPS_SEED)];
-	const usual = isLong ? more : few;
+	const usual = isLong ? long : quick;
 	const seeds = GIMPS_SEEDS === undefined ? usual : Number(GIMPS_SEEDS);
 	return typeof seeds === "number" ? Array.from({ length: seeds }, (_, index) => index + 1) : [...seeds];
 }

@@ -13,45 +13,45 @@ const seeds = seedsOf([12, 15, 36]);
 
 const HONEST = 8;
 const RANGE = { from: 131_072, to: 137_000, secondsPerTest: 4 };
-const MOST_MS = 1_200_000;
-/** The most time that the search may take, relative to one without the liar, summed over all seeds because single searches vary. */
-const LONGER = 1 / 0.85;
+const MAX_MS = 1_200_000;
+/** The maximum time that the search may take, relative to one without the liar, summed over all seeds because single searches vary. */
+const MAX_SLOWDOWN = 1 / 0.85;
 
 /** How long the search takes without a liar, by seed. */
-const without = new Map<number, number>();
+const baselineMs = new Map<number, number>();
 
 /** Measures the share of the leased blocks that the liar holds in the last third of the search. */
-class Share {
-	readonly #looks: { readonly blocks: number; readonly ofLiar: number }[] = [];
+class LeaseShare {
+	readonly #samples: { readonly blocks: number; readonly liarBlocks: number }[] = [];
 
 	constructor({ clock }: SharedNetwork, liar: SimulatedDaemon, honest: readonly SimulatedDaemon[]) {
-		const look = (): void => {
-			for (const { core } of honest) this.#look(clock.now, core.shared!, liar.key);
-			clock.after(5_000, look);
+		const sample = (): void => {
+			for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
+			clock.after(5_000, sample);
 		};
-		clock.after(5_000, look);
+		clock.after(5_000, sample);
 	}
 
-	get later(): number {
-		const later = this.#looks.slice((2 * this.#looks.length) / 3);
-		const sumOf = (count: "blocks" | "ofLiar"): number => later.reduce((sum, look) => sum + look[count], 0);
-		return sumOf("ofLiar") / sumOf("blocks");
+	get inLastThird(): number {
+		const inLastThird = this.#samples.slice((2 * this.#samples.length) / 3);
+		const sumOf = (count: "blocks" | "liarBlocks"): number => inLastThird.reduce((sum, sample) => sum + sample[count], 0);
+		return sumOf("liarBlocks") / sumOf("blocks");
 	}
 
-	#look(now: number, { scheduler, journals }: SharedSearch, key: string): void {
+	#sample(now: number, { scheduler, journals }: SharedSearch, key: string): void {
 		const held = scheduler.leases
 			.held()
-			.map((lease) => ({ key: lease.key, cells: lease.blocks.filter((block) => scheduler.leases.reserves(now, lease.key, block)) }));
-		const blocks = held.reduce((sum, lease) => sum + lease.cells.length, scheduler.own.lease?.cells.length ?? 0);
+			.map((lease) => ({ key: lease.key, blocks: lease.blocks.filter((block) => scheduler.leases.reserves(now, lease.key, block)) }));
+		const blocks = held.reduce((sum, lease) => sum + lease.blocks.length, scheduler.own.lease?.cells.length ?? 0);
 		const number = journals.table.find(key)?.number;
-		const ofLiar = held.find((lease) => lease.key === number)?.cells.length ?? 0;
-		this.#looks.push({ blocks, ofLiar });
+		const liarBlocks = held.find((lease) => lease.key === number)?.blocks.length ?? 0;
+		this.#samples.push({ blocks, liarBlocks });
 	}
 }
 
 type Corrupt = (liar: SimulatedDaemon, network: SharedNetwork) => void;
 
-interface Lived {
+interface SearchRun {
 	readonly network: SharedNetwork;
 	/** The time until the honest nodes had finished the range. */
 	readonly time: number;
@@ -59,39 +59,39 @@ interface Lived {
 	readonly share: number;
 }
 
-/** In a single search the liar may hold this many times the average. */
-const SHARE_IN_ONE_HUNT = 1.5;
+/** In a single search the liar's share may exceed the limit for the average by this factor. */
+const SINGLE_RUN_SHARE_FACTOR = 1.5;
 
 /** Runs searches with a ninth node, which `corrupt` makes a liar before it starts. */
-function liveWith(corrupt: Corrupt, mostShare = 1 / HONEST): SharedNetwork[] {
-	const lives = seeds.map((seed) => live(seed, corrupt, SHARE_IN_ONE_HUNT * mostShare));
-	const shares = lives.map(({ share }) => share);
-	expect(shares.reduce((sum, share) => sum + share, 0) / shares.length, `seeds ${seeds.join(" ")}`).toBeLessThanOrEqual(mostShare);
-	expectLittleLost(lives.map(({ time }) => time));
-	return lives.map(({ network }) => network);
+function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST): SharedNetwork[] {
+	const runs = seeds.map((seed) => runSearch(seed, corrupt, SINGLE_RUN_SHARE_FACTOR * maxShare));
+	const shares = runs.map(({ share }) => share);
+	expect(shares.reduce((sum, share) => sum + share, 0) / shares.length, `seeds ${seeds.join(" ")}`).toBeLessThanOrEqual(maxShare);
+	expectLittleSlowdown(runs.map(({ time }) => time));
+	return runs.map(({ network }) => network);
 }
 
 /** Expects that the search takes hardly longer than without a liar. times: one for each seed. */
-function expectLittleLost(times: readonly number[]): void {
-	for (const seed of seeds) if (!without.has(seed)) without.set(seed, live(seed, null).time);
+function expectLittleSlowdown(times: readonly number[]): void {
+	for (const seed of seeds) if (!baselineMs.has(seed)) baselineMs.set(seed, runSearch(seed, null).time);
 	const sumOf = (all: readonly number[]): number => all.reduce((sum, time) => sum + time, 0);
-	expect(sumOf(times) / sumOf(seeds.map((seed) => without.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(LONGER);
+	expect(sumOf(times) / sumOf(seeds.map((seed) => baselineMs.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(MAX_SLOWDOWN);
 }
 
-function live(seed: number, corrupt: Corrupt | null, mostShare = 0): Lived {
+function runSearch(seed: number, corrupt: Corrupt | null, maxShare = 0): SearchRun {
 	const network = new SharedNetwork({ seed, nodes: HONEST + (corrupt === null ? 0 : 1), spread: 4, ...RANGE });
 	try {
 		const honest = network.daemons.slice(0, HONEST);
 		const liar = network.daemons[HONEST];
 		if (liar !== undefined) corrupt?.(liar, network);
-		const share = liar === undefined ? null : new Share(network, liar, honest);
+		const share = liar === undefined ? null : new LeaseShare(network, liar, honest);
 		// All nodes start at the same moment, as when one command starts them.
 		network.start(0);
-		const time = network.untilSettled(MOST_MS, honest);
-		const held = share?.later ?? 0;
-		expect(held).toBeLessThanOrEqual(mostShare);
+		const time = network.untilSettled(MAX_MS, honest);
+		const held = share?.inLastThird ?? 0;
+		expect(held).toBeLessThanOrEqual(maxShare);
 		network.run(5_000);
-		network.expectRight(honest);
+		network.expectCorrectResults(honest);
 		network.run(60_000);
 		// The honest nodes exit within a minute, whatever the liar sends.
 		expect(honest.map(({ core }) => core.isDone)).toEqual(honest.map(() => true));
@@ -109,10 +109,10 @@ describe("one dishonest node among eight honest ones", () => {
 	] as const)("%s", ([, lie]) => {
 		const corrupt: Corrupt = (liar) => {
 			liar.lie = lie;
-			liar.isWatched = false;
+			liar.checksInvariants = false;
 		};
 		// The leases of a rejected key are ignored.
-		for (const network of liveWith(corrupt, 0)) {
+		for (const network of searchWithLiar(corrupt, 0)) {
 			const { key } = network.daemons[HONEST]!;
 			for (const { core } of network.daemons.slice(0, HONEST)) {
 				const { evidence, journals } = core.shared!;
@@ -123,21 +123,21 @@ describe("one dishonest node among eight honest ones", () => {
 	});
 
 	it("leases blocks and never works on them", () => {
-		liveWith((liar) => {
+		searchWithLiar((liar) => {
 			liar.isIdle = true;
 		}, 0.7 / HONEST);
 	});
 
 	it("announces batches and does not deliver them", () => {
-		liveWith((liar) => {
+		searchWithLiar((liar) => {
 			liar.withholds = "RESULT";
 		});
 	});
 
 	it("changes its key every minute, and publishes false residues very fast", () => {
-		liveWith((liar, { clock }) => {
+		searchWithLiar((liar, { clock }) => {
 			liar.lie = LIES.residue;
-			liar.haste = 100;
+			liar.speedup = 100;
 			const renew = (): void => {
 				liar.changeKey();
 				clock.after(60_000, renew);
@@ -161,16 +161,16 @@ describe("one dishonest node among eight honest ones", () => {
 			network.run(15_000);
 			other.down(true, false);
 			for (const daemon of network.daemons) if (daemon !== other) daemon.up();
-			const began = network.clock.now;
+			const startedAt = network.clock.now;
 			network.run(15_000);
 			other.up();
-			const time = network.untilSettled(MOST_MS, honest) - began;
+			const time = network.untilSettled(MAX_MS, honest) - startedAt;
 			network.run(60_000);
-			network.expectRight(honest);
+			network.expectCorrectResults(honest);
 			for (const { core } of honest) expect([seed, [...core.shared!.journals.forks.keys()]]).toEqual([seed, [one.key]]);
 			expect([seed, events.length]).toEqual([seed, 2]);
 			return time;
 		});
-		expectLittleLost(times);
+		expectLittleSlowdown(times);
 	});
 });

@@ -16,15 +16,16 @@ export interface SharedNetworkOptions {
 	/** The time of a test on the slowest node. The others are up to `spread` times as fast. */
 	readonly secondsPerTest: number;
 	readonly spread?: number;
-	/** The number of configured peers of each node; default: 3. */
+	/** The maximum number of configured peers of each node; default: 3. */
 	readonly degree?: number;
-	/** How many links to learned addresses it opens; default: DIALLED_LINKS. */
+	/** How many links to learned addresses each node opens; default: DIALLED_LINKS. */
 	readonly links?: number;
-	readonly isWatched?: boolean;
+	/** Whether the nodes check their invariants after each step; default: true. */
+	readonly checksInvariants?: boolean;
 	/** The share of the results of trusted keys that is tested again. */
 	readonly doubleCheck?: number;
 	/** Whether all nodes trust each other from the start, as in an established network; default: none does. */
-	readonly isAcquainted?: boolean;
+	readonly startsTrusted?: boolean;
 	/** Whether a node makes proofs, by its index and the time of a test there; default: none does. */
 	readonly isProving?: (index: number, secondsPerTest: number) => boolean;
 }
@@ -33,30 +34,30 @@ const FIRST_PORT = 5_001;
 
 export class SharedNetwork {
 	readonly clock = new Clock();
-	readonly chance: SeededRandom;
+	readonly random: SeededRandom;
 	readonly connections: Connections;
 	readonly daemons: readonly SimulatedDaemon[];
 	readonly #options: SharedNetworkOptions;
 
 	constructor(options: SharedNetworkOptions) {
-		const { seed, nodes, from, to, spread = 1, degree = 3, isWatched = true, isProving = () => false } = options;
+		const { seed, nodes, from, to, spread = 1, degree = 3, checksInvariants = true, isProving = () => false } = options;
 		this.#options = options;
-		this.chance = new SeededRandom(seed);
-		this.connections = new Connections(this.clock, this.chance, true);
-		const simulation = { clock: this.clock, chance: this.chance, connections: this.connections };
+		this.random = new SeededRandom(seed);
+		this.connections = new Connections(this.clock, this.random, true);
+		const simulation = { clock: this.clock, random: this.random, connections: this.connections };
 		this.daemons = Array.from({ length: nodes }, (_, index) => {
-			const known = Array.from({ length: Math.min(degree, index) }, (_each, link) =>
-				link === 0 ? index - 1 : this.chance.integer(0, index - 1),
+			const peerIndexes = Array.from({ length: Math.min(degree, index) }, (_each, link) =>
+				link === 0 ? index - 1 : this.random.integer(0, index - 1),
 			);
-			const peers = [...new Set(known)].map((other) => `127.0.0.1:${FIRST_PORT + other}`);
-			const seconds = options.secondsPerTest / spread ** this.chance.next();
+			const peers = [...new Set(peerIndexes)].map((other) => `127.0.0.1:${FIRST_PORT + other}`);
+			const seconds = options.secondsPerTest / spread ** this.random.next();
 			const searchOptions = {
 				from,
 				to,
 				secondsPerTest: () => seconds,
 				search: "shared",
 				generateEveryMs: 0,
-				isWatched,
+				checksInvariants,
 				isProving: isProving(index, seconds),
 				...(options.links === undefined ? {} : { links: options.links }),
 				...(options.doubleCheck === undefined ? {} : { doubleCheck: options.doubleCheck }),
@@ -67,30 +68,30 @@ export class SharedNetwork {
 
 	/** Starts all nodes within this time. */
 	start(withinMs = 1_000): void {
-		for (const daemon of this.daemons) this.clock.after(this.chance.between(0, withinMs), () => daemon.up());
+		for (const daemon of this.daemons) this.clock.after(this.random.between(0, withinMs), () => daemon.up());
 		this.run(withinMs + 1);
-		if (this.#options.isAcquainted) this.#trustEachOther();
+		if (this.#options.startsTrusted) this.#trustEachOther();
 	}
 
 	run(forMs: number): void {
 		this.clock.runUntil(this.clock.now + forMs);
 	}
 
-	/** Runs until all of these nodes report that the range is finished. Returns the time. */
-	untilSettled(mostMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
-		const end = this.clock.now + mostMs;
+	/** Runs until all of these nodes report that the range is finished. Returns the virtual time at which they do. */
+	untilSettled(maxMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
+		const end = this.clock.now + maxMs;
 		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isFinished)) {
 			const frontiers = daemons.map(({ core }) => core.shared!.evidence.knowledge.frontier);
-			assert(this.clock.now < end, `not settled: ${frontiers.join(" ")}`);
+			assert(this.clock.now < end, `not resolved; frontiers: ${frontiers.join(" ")}`);
 			this.run(100);
 		}
 		return this.clock.now;
 	}
 
 	/** Expects that all databases have the same batches, and all nodes the same states of exponents. */
-	expectAlike(): void {
-		const contents = new Set(this.daemons.map(({ ledger }) => ledger.contents));
-		assert.equal(contents.size, 1, `ledgers differ: ${[...contents].join(" | ")}`);
+	expectSameDatabases(): void {
+		const contents = new Set(this.daemons.map(({ database }) => database.contents));
+		assert.equal(contents.size, 1, `databases differ: ${[...contents].join(" | ")}`);
 		this.expectAgreement();
 	}
 
@@ -104,28 +105,28 @@ export class SharedNetwork {
 	}
 
 	/** Expects that these nodes have correct results for each exponent, and know every prime. */
-	expectRight(daemons: readonly SimulatedDaemon[]): void {
+	expectCorrectResults(daemons: readonly SimulatedDaemon[]): void {
 		const { from, to } = this.#options;
 		for (const { port, core } of daemons) {
 			const { knowledge } = core.shared!.evidence;
 			for (const exponent of primesBetween(from, to! + 1)) {
 				const state = knowledge.state(exponent);
-				const right = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
-				assert(right.includes(state), `${port} says ${state} of M${exponent}`);
+				const correctStates = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
 				if (state !== "tested" && state !== "double-checked") continue;
 				const { trust } = core.shared!.evidence;
-				const counting = knowledge.records(exponent).filter(({ key, res64 }) => trust.isTrusted(key) && res64 !== null);
-				for (const { key, kind, res64 } of counting)
+				const trustedRecords = knowledge.records(exponent).filter(({ key, res64 }) => trust.isTrusted(key) && res64 !== null);
+				for (const { key, kind, res64 } of trustedRecords)
 					assert.equal(
 						res64,
 						kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent),
-						`${port} believes key ${key} about M${exponent}`,
+						`${port} trusts a false residue of key ${key} for M${exponent}`,
 					);
 			}
 		}
 	}
 
-	/** Stored trust would not do: a node restores it only for keys whose batches it has. */
+	/** Sets the trust in the running nodes. Writing it to their databases would not work: a node restores trust only for keys whose batches it has. */
 	#trustEachOther(): void {
 		for (const daemon of this.daemons) {
 			const { evidence, journals } = daemon.core.shared!;

@@ -1,4 +1,4 @@
-// Tests networks whose tests have proofs. Proofs are checked instead of repeating tests, false ones are detected, and if a proof is not available the
+// Tests networks whose nodes make PRP proofs. Proofs are checked instead of repeating tests, false ones are detected, and if a proof is not available the
 // test is repeated. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
@@ -12,30 +12,30 @@ const seeds = seedsOf(1, 2);
 
 const NODES = 6;
 const RANGE = { from: 131_072, to: isLong ? 134_000 : 132_300, secondsPerTest: 4, spread: 4 };
-const MOST_MS = 1_200_000;
+const MAX_MS = 1_200_000;
 
-interface Seen {
+interface ProofEvents {
 	readonly verified: number[];
 	readonly refused: string[];
 }
 
 /** Runs until the range is finished and no proof is left to check. */
-function live(network: SharedNetwork, honest: readonly SimulatedDaemon[]): Seen {
-	const seen: Seen = { verified: [], refused: [] };
+function runSearch(network: SharedNetwork, honest: readonly SimulatedDaemon[]): ProofEvents {
+	const events: ProofEvents = { verified: [], refused: [] };
 	for (const daemon of honest)
 		daemon.onOutput = (output) => {
 			if (output.type !== "event") return;
-			if (output.event === "proof-verified") seen.verified.push(output.facts.exponent);
-			if (output.event === "proof-refused") seen.refused.push(output.facts.key);
+			if (output.event === "proof-verified") events.verified.push(output.facts.exponent);
+			if (output.event === "proof-refused") events.refused.push(output.facts.key);
 		};
 	network.start();
-	network.untilSettled(MOST_MS, honest);
+	network.untilSettled(MAX_MS, honest);
 	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--) network.run(5_000);
 	network.run(10_000);
-	return seen;
+	return events;
 }
 
-function states({ core }: SimulatedDaemon): Map<string, number> {
+function countStates({ core }: SimulatedDaemon): Map<string, number> {
 	const { knowledge } = core.shared!.evidence;
 	const counts = new Map<string, number>();
 	for (const exponent of primesBetween(RANGE.from, RANGE.to)) {
@@ -49,18 +49,18 @@ describe("tests with proofs", () => {
 	it("are confirmed by checking each proof about once, without repeating tests", () => {
 		for (const seed of seeds) {
 			const network = new SharedNetwork({ seed, nodes: NODES, ...RANGE, isProving: () => true });
-			const { verified, refused } = live(network, network.daemons);
-			network.expectRight(network.daemons);
-			network.expectAlike();
+			const { verified, refused } = runSearch(network, network.daemons);
+			network.expectCorrectResults(network.daemons);
+			network.expectSameDatabases();
 			expect([seed, refused]).toEqual([seed, []]);
-			const tally = states(network.daemons[0]!);
-			const residues = (tally.get("double-checked") ?? 0) + (tally.get("prime") ?? 0);
-			expect([seed, tally.get("tested") ?? 0]).toEqual([seed, 0]);
+			const counts = countStates(network.daemons[0]!);
+			const residues = (counts.get("double-checked") ?? 0) + (counts.get("prime") ?? 0);
+			expect([seed, counts.get("tested") ?? 0]).toEqual([seed, 0]);
 			// Two nodes may have tested the same exponent before they received each other's leases.
 			expect(new Set(verified).size / residues, `seed ${seed}`).toBeGreaterThan(0.9);
 			// In the first seconds no node trusts another, so more proofs are checked than necessary.
 			expect(verified.length / residues, `seed ${seed}`).toBeLessThan(2.5);
-			expect(network.tests / (residues + (tally.get("factored") ?? 0)), `seed ${seed}`).toBeLessThan(1.15);
+			expect(network.tests / (residues + (counts.get("factored") ?? 0)), `seed ${seed}`).toBeLessThan(1.15);
 		}
 	});
 
@@ -70,9 +70,9 @@ describe("tests with proofs", () => {
 			const honest = network.daemons.slice(0, NODES);
 			const liar = network.daemons[NODES]!;
 			liar.lie = LIES.proof;
-			liar.isWatched = false;
-			const { refused } = live(network, honest);
-			network.expectRight(honest);
+			liar.checksInvariants = false;
+			const { refused } = runSearch(network, honest);
+			network.expectCorrectResults(honest);
 			// The liar may also be detected by another node's proof for the same exponent.
 			expect([seed, refused.filter((key) => key !== liar.key)]).toEqual([seed, []]);
 			for (const { core } of honest) {
@@ -87,9 +87,9 @@ describe("tests with proofs", () => {
 		for (const seed of seeds) {
 			const network = new SharedNetwork({ seed, nodes: NODES, ...RANGE, isProving: (index) => index % 2 === 0 });
 			for (const [index, daemon] of network.daemons.entries()) if (index % 2 === 0) daemon.withholds = "PIECE";
-			const { verified, refused } = live(network, network.daemons);
-			network.expectRight(network.daemons);
-			network.expectAlike();
+			const { verified, refused } = runSearch(network, network.daemons);
+			network.expectCorrectResults(network.daemons);
+			network.expectSameDatabases();
 			expect([seed, verified, refused]).toEqual([seed, [], []]);
 			for (const one of network.daemons)
 				for (const other of network.daemons) {

@@ -14,25 +14,25 @@ const DAY_MS = 86_400_000;
 
 const seeds = seedsOf(2, 6);
 
-function live(options: SharedNetworkOptions, story: (network: SharedNetwork) => void): void {
+function simulate(options: SharedNetworkOptions, scenario: (network: SharedNetwork) => void): void {
 	try {
-		story(new SharedNetwork(options));
+		scenario(new SharedNetwork(options));
 	} catch (error) {
 		throw new Error(`seed ${options.seed}, ${options.nodes} nodes`, { cause: error });
 	}
 }
 
 describe("nodes that search together", () => {
-	it("finish a range n times as fast as one node, with the same results, and find every prime", () => {
+	it("finish a range nearly n times as fast as one node, with the same results, and find every prime", () => {
 		for (const seed of seeds) {
 			const range = { from: 20_000, to: 24_000, secondsPerTest: 0.5 };
 			const times = [1, 2, 4].map((nodes) => {
 				let time = 0;
-				live({ seed, nodes, ...range }, (network) => {
+				simulate({ seed, nodes, ...range }, (network) => {
 					network.start();
 					time = network.untilSettled(600_000);
 					network.run(10_000);
-					network.expectAlike();
+					network.expectSameDatabases();
 					const { knowledge } = network.daemons[0]!.core.shared!.evidence;
 					expect(knownPrimes(knowledge, range.from, range.to)).toEqual([21_701, 23_209]);
 					for (const { exponent, res64 } of network.residues()) expect([exponent, res64]).toEqual([exponent, residueOf(exponent)]);
@@ -47,10 +47,10 @@ describe("nodes that search together", () => {
 
 	it("share what is left at the end of a range, exit soon after the last test, and rarely repeat a test needlessly", () => {
 		for (const seed of seeds) {
-			const lastTest = (nodes: number): readonly [last: number, tests: number] => {
+			const measure = (nodes: number): readonly [last: number, tests: number] => {
 				let last = 0;
 				let tests = 0;
-				live({ seed, nodes, from: 20_000, to: 40_000, secondsPerTest: 0.026, isWatched: false }, (network) => {
+				simulate({ seed, nodes, from: 20_000, to: 40_000, secondsPerTest: 0.026, checksInvariants: false }, (network) => {
 					for (const daemon of network.daemons) daemon.onTested = () => void (last = network.clock.now);
 					network.start(50);
 					while (!network.daemons.every(({ core }) => core.isDone)) network.run(50);
@@ -59,27 +59,27 @@ describe("nodes that search together", () => {
 				});
 				return [last, tests];
 			};
-			const [alone, together] = [lastTest(1), lastTest(4)];
+			const [alone, together] = [measure(1), measure(4)];
 			expect(together[0] / alone[0]).toBeLessThan(0.34);
 			expect(together[1] / alone[1]).toBeLessThan(1.03);
 		}
 	});
 
-	it("send hardly any messages after the range is finished", () => {
-		live({ seed: 1, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
+	it("send hardly any HAVE messages after the range is finished", () => {
+		simulate({ seed: 1, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 			network.start();
 			network.untilSettled(600_000);
 			network.run(70_000);
-			let said = 0;
-			for (const daemon of network.daemons) daemon.onSent = ({ msg_type }, copies) => void (said += msg_type === "HAVE" ? copies : 0);
+			let haveCount = 0;
+			for (const daemon of network.daemons) daemon.onSent = ({ msg_type }, copies) => void (haveCount += msg_type === "HAVE" ? copies : 0);
 			network.run(120_000);
-			expect(said).toBeLessThan(10 * network.daemons.length);
+			expect(haveCount).toBeLessThan(10 * network.daemons.length);
 		});
 	});
 
 	it("all credit the finder of a prime", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 				network.start();
 				network.untilSettled(600_000);
 				network.run(40_000);
@@ -92,7 +92,7 @@ describe("nodes that search together", () => {
 
 	it("test a prime that a peer found only once, and count that test as their own", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 				const tests: number[] = [];
 				for (const daemon of network.daemons)
 					daemon.onOutput = (output) => {
@@ -109,7 +109,7 @@ describe("nodes that search together", () => {
 
 	it("agree on one finder if two disconnected nodes found the same prime", () => {
 		for (const seed of seedsOf(4, 40)) {
-			live({ seed, nodes: 4, from: 21_500, to: 21_900, secondsPerTest: 1 }, (network) => {
+			simulate({ seed, nodes: 4, from: 21_500, to: 21_900, secondsPerTest: 1 }, (network) => {
 				const ports = network.daemons.map(({ port }) => port);
 				for (const one of ports) for (const other of ports) if ((one + other) % 2 === 1) network.connections.silent.add(`${one}>${other}`);
 				network.start();
@@ -125,25 +125,25 @@ describe("nodes that search together", () => {
 
 	it("lose no results when one of them is killed, and do its work meanwhile", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
 				network.start();
 				network.run(30_000);
 				const [victim] = network.daemons;
 				victim!.down(true);
-				const announced = victim!.ledger.batchesOf(victim!.key).length;
+				const storedBatches = victim!.database.batchesOf(victim!.key).length;
 				network.run(40_000);
 				victim!.up();
-				expect(victim!.ledger.batchesOf(victim!.key).length).toBe(announced);
+				expect(victim!.database.batchesOf(victim!.key).length).toBe(storedBatches);
 				network.untilSettled(600_000);
 				network.run(40_000);
-				network.expectAlike();
+				network.expectSameDatabases();
 			});
 		}
 	});
 
 	it("continue when clocks are changed between two starts, and when a node is suspended for two minutes", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 4, from: 20_000, to: 25_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 4, from: 20_000, to: 25_000, secondsPerTest: 0.5 }, (network) => {
 				const [one, two, sleeper] = network.daemons;
 				one!.clockErrorMs = 2 * DAY_MS;
 				network.start();
@@ -165,8 +165,8 @@ describe("nodes that search together", () => {
 				network.run(100_000);
 				network.untilSettled(600_000);
 				network.run(60_000);
-				network.expectAlike();
-				network.expectRight(network.daemons);
+				network.expectSameDatabases();
+				network.expectCorrectResults(network.daemons);
 				for (const { core } of network.daemons) expect(core.shared!.journals.forks.size).toBe(0);
 			});
 		}
@@ -175,7 +175,7 @@ describe("nodes that search together", () => {
 	it("leave a long test to the node that has done much of it, even if a node with a higher weight joins", () => {
 		const exponent = 1_000_117;
 		for (const seed of seeds)
-			live({ seed, nodes: 2, from: exponent, to: exponent, secondsPerTest: 1_000 }, (network) => {
+			simulate({ seed, nodes: 2, from: exponent, to: exponent, secondsPerTest: 1_000 }, (network) => {
 				const [one, other] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 				one.up();
 				network.run(200_000);
@@ -187,17 +187,17 @@ describe("nodes that search together", () => {
 
 	it("restore a lost database, and never use a batch number twice", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
 				network.start();
 				network.run(30_000);
 				const [victim] = network.daemons;
 				victim!.down(true);
-				victim!.ledger.lose();
+				victim!.database.lose();
 				network.run(5_000);
 				victim!.up();
 				network.untilSettled(600_000);
 				network.run(60_000);
-				network.expectAlike();
+				network.expectSameDatabases();
 				for (const { core } of network.daemons) expect(core.shared!.journals.forks.size).toBe(0);
 			});
 		}
@@ -205,20 +205,20 @@ describe("nodes that search together", () => {
 
 	it("send a node of the base protocol their primes, and nothing of the shared search except the first HAVE", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 3, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
-				const old = { id: 5_100, peers: ["127.0.0.1:5001", "127.0.0.1:5003"], advertise: null, largestTestable: 1e9, workers: 0 };
-				const peer = new SimulatedDaemon(old, network);
-				const heard = new Set<string>();
+			simulate({ seed, nodes: 3, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
+				const baseOptions = { id: 5_100, peers: ["127.0.0.1:5001", "127.0.0.1:5003"], advertise: null, largestTestable: 1e9, workers: 0 };
+				const peer = new SimulatedDaemon(baseOptions, network);
+				const receivedTypes = new Set<string>();
 				peer.onOutput = (output) => {
-					if (output.type === "message-received") heard.add(output.message.msg_type);
+					if (output.type === "message-received") receivedTypes.add(output.message.msg_type);
 				};
 				peer.up();
 				network.start();
 				network.untilSettled(600_000);
 				network.run(40_000);
-				network.expectAlike();
+				network.expectSameDatabases();
 				// The HAVE at the beginning of each link is the only message of the shared search.
-				expect([...heard].toSorted()).toEqual(["HAVE", "PING", "PONG", "PRIME"]);
+				expect([...receivedTypes].toSorted()).toEqual(["HAVE", "PING", "PONG", "PRIME"]);
 				expect(peer.node.base.primes.largest.exponent).toBe(21_701);
 			});
 		}
@@ -227,15 +227,15 @@ describe("nodes that search together", () => {
 	it("repeat each own test at most once when another trusted node becomes faulty", () => {
 		for (const seed of seeds) {
 			// With the usual share of 1 in 20, a range this small may contain no double check.
-			live({ seed, nodes: 2, from: 20_000, to: 22_000, secondsPerTest: 0.5, doubleCheck: 1 / 4 }, (network) => {
-				const [sound, broken] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
+			simulate({ seed, nodes: 2, from: 20_000, to: 22_000, secondsPerTest: 0.5, doubleCheck: 1 / 4 }, (network) => {
+				const [healthy, broken] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 				const tests = new Map<number, number>();
-				sound.onTested = (exponent) => void tests.set(exponent, (tests.get(exponent) ?? 0) + 1);
-				const isTrusted = (): boolean => sound.isUp && sound.core.shared!.evidence.trust.trustedKeys.length > 0;
-				broken.lie = (exponent, chance) => (isTrusted() ? LIES.residue(exponent, chance) : null);
+				healthy.onTested = (exponent) => void tests.set(exponent, (tests.get(exponent) ?? 0) + 1);
+				const isTrusted = (): boolean => healthy.isUp && healthy.core.shared!.evidence.trust.trustedKeys.length > 0;
+				broken.lie = (exponent, random) => (isTrusted() ? LIES.residue(exponent, random) : null);
 				network.start();
-				network.untilSettled(600_000, [sound]);
-				network.expectRight([sound]);
+				network.untilSettled(600_000, [healthy]);
+				network.expectCorrectResults([healthy]);
 				expect(Math.max(...tests.values())).toBeLessThanOrEqual(2);
 			});
 		}
@@ -243,7 +243,7 @@ describe("nodes that search together", () => {
 
 	it("have the right results in the end if one of them is faulty", () => {
 		for (const seed of seeds) {
-			live({ seed, nodes: 5, from: 20_000, to: 23_000, secondsPerTest: 0.5 }, (network) => {
+			simulate({ seed, nodes: 5, from: 20_000, to: 23_000, secondsPerTest: 0.5 }, (network) => {
 				const broken = network.daemons[2]!;
 				broken.lie = LIES.residue;
 				network.start();

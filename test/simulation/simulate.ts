@@ -3,8 +3,8 @@
 import { parseArgs } from "node:util";
 import { Churn } from "./churn.ts";
 import { SharedNetwork } from "./shared-network.ts";
-import { findPlants, playStorms } from "./storms.ts";
-import { Tally } from "./tally.ts";
+import { detectMutations, runStorms } from "./storm-runner.ts";
+import { WorkStats } from "./work-stats.ts";
 import { DOUBLE_CHECK_SHARE } from "../../src/search/limits.ts";
 
 const PROVE_ABOVE_SECONDS = 60;
@@ -22,22 +22,24 @@ const { values } = parseArgs({
 		warmup: { type: "string", default: "0" },
 		/** Whether all nodes trust each other from the start, as in an established network. */
 		acquainted: { type: "boolean", default: false },
+		/** Turns churn off: no node leaves, and no connection breaks. */
 		calm: { type: "boolean", default: false },
-		/** Instead of that, simulate failures of every kind, then none, and check that all nodes agree; --seeds N runs N seeds. */
+		/** Runs a storm (storm.ts) instead: injects faults of every kind, stops them, and checks that all nodes agree. --seeds N runs N seeds. */
 		storm: { type: "boolean", default: false },
 		seeds: { type: "string" },
 		liars: { type: "string" },
 		naive: { type: "string" },
 		loss: { type: "string" },
 		search: { type: "string" },
+		/** The kinds of faults to inject (faults.ts), separated by commas. */
 		troubles: { type: "string" },
-		/** A planted fault (plants.ts): finds the first seed that detects it. */
+		/** The name of a mutation (mutations.ts), or "all": finds the first seed that detects it. */
 		plant: { type: "string" },
 	},
 });
 if (values.storm || values.plant !== undefined) {
-	if (values.storm) playStorms(values);
-	else findPlants(values.plant!, values);
+	if (values.storm) runStorms(values);
+	else detectMutations(values.plant!, values);
 	process.exit();
 }
 const [nodes, minutes, seed, from, secondsPerTest, degree, warmup] = [
@@ -53,38 +55,38 @@ const [nodes, minutes, seed, from, secondsPerTest, degree, warmup] = [
 const started = performance.now();
 /** The default of --prove-above. */
 const isProving = (_index: number, seconds: number): boolean => seconds > PROVE_ABOVE_SECONDS;
-const options = { seed, nodes, from, to: null, secondsPerTest, spread: 20, degree, isProving, isWatched: false };
-const network = new SharedNetwork({ ...options, isAcquainted: values.acquainted });
-const { clock, chance, connections, daemons } = network;
-const tally = new Tally({ from, doubleCheck: DOUBLE_CHECK_SHARE, since: warmup * 60_000 }, clock);
-for (const daemon of daemons) tally.watch(daemon);
-const churn = new Churn({ isCalm: values.calm }, { clock, chance, connections, daemons });
+const options = { seed, nodes, from, to: null, secondsPerTest, spread: 20, degree, isProving, checksInvariants: false };
+const network = new SharedNetwork({ ...options, startsTrusted: values.acquainted });
+const { clock, random, connections, daemons } = network;
+const stats = new WorkStats({ from, doubleCheck: DOUBLE_CHECK_SHARE, since: warmup * 60_000 }, clock);
+for (const daemon of daemons) stats.watch(daemon);
+const churn = new Churn({ isCalm: values.calm }, { clock, random, connections, daemons });
 network.start();
 // Reports each tenth of the time, because in the beginning the nodes do not trust each other.
 for (let tenth = 1; tenth <= 10; tenth++) {
-	const [tests, useful] = [tally.tests, tally.useful * tally.tests];
-	churn.run(minutes * 6_000, () => tally.look(daemons));
-	const share = (100 * (tally.useful * tally.tests - useful)) / (tally.tests - tests);
+	const [tests, useful] = [stats.tests, stats.useful * stats.tests];
+	churn.run(minutes * 6_000, () => stats.sample(daemons));
+	const share = (100 * (stats.useful * stats.tests - useful)) / (stats.tests - tests);
 	process.stderr.write(
-		`${((tenth * minutes) / 10).toFixed(1)} minutes: ${tally.tests} tests, of the latest ${share.toFixed(1)} % useful\n`,
+		`${((tenth * minutes) / 10).toFixed(1)} minutes: ${stats.tests} tests, of the latest ${share.toFixed(1)} % useful\n`,
 	);
 }
 
 const links = daemons.reduce((sum, { openLinks }) => sum + openLinks, 0) / nodes;
-const known = daemons.reduce((sum, { core }) => sum + core.shared!.evidence.trust.trustedKeys.length, 0) / nodes;
-const line = (name: string, value: string): void => void process.stdout.write(`${name.padEnd(44)} ${value}\n`);
-line("nodes, virtual minutes, seed", `${nodes}, ${minutes}, ${seed}`);
-line("links of a node, keys that it knows", `${links.toFixed(1)}, ${known.toFixed(1)}`);
-line("tests, settled exponents", `${tally.tests}, ${tally.settled}`);
-line("settled, of what the nodes could do", `${((100 * tally.settled) / tally.capacity).toFixed(1)} %`);
-line("tested again, and why", [...tally.again].map(([reason, tests]) => `${tests} ${reason}`).join(", "));
-line("useful work", `${(100 * tally.useful).toFixed(1)} %`);
-line("an exponent below a settled one: open, left", `${tally.oldestGap().toFixed(2)}, ${tally.longestLeft.toFixed(2)} leases at most`);
-for (const { kind, bytes } of tally.bytes(nodes)) line(`bytes for each exponent and node: ${kind}`, bytes.toFixed(1));
-line("bytes of a batch", tally.bytesPerBatch.toFixed(0));
-line("bytes for batches, over the batches themselves", tally.overhead.toFixed(2));
-line(
-	"wall time, of it computing",
-	`${((performance.now() - started) / 1_000).toFixed(1)} s, ${(process.cpuUsage().user / 1e6).toFixed(1)} s`,
+const trustedKeys = daemons.reduce((sum, { core }) => sum + core.shared!.evidence.trust.trustedKeys.length, 0) / nodes;
+const printRow = (name: string, value: string): void => void process.stdout.write(`${name.padEnd(44)} ${value}\n`);
+printRow("nodes, virtual minutes, seed", `${nodes}, ${minutes}, ${seed}`);
+printRow("links and trusted keys per node", `${links.toFixed(1)}, ${trustedKeys.toFixed(1)}`);
+printRow("tests, resolved exponents", `${stats.tests}, ${stats.resolved}`);
+printRow("resolved, as a share of the nodes' capacity", `${((100 * stats.resolved) / stats.capacity).toFixed(1)} %`);
+printRow("tested again, and why", [...stats.repeats].map(([reason, tests]) => `${tests} ${reason}`).join(", "));
+printRow("useful work", `${(100 * stats.useful).toFixed(1)} %`);
+printRow(
+	"age of a gap: unresolved, unleased",
+	`${stats.oldestGap().toFixed(2)}, ${stats.longestUnleased.toFixed(2)} lease periods at most`,
 );
-line("memory", `${Math.round(process.memoryUsage().rss / 2 ** 20)} MiB`);
+for (const { kind, bytes } of stats.bytes(nodes)) printRow(`bytes per exponent and node: ${kind}`, bytes.toFixed(1));
+printRow("bytes per batch", stats.bytesPerBatch.toFixed(0));
+printRow("bytes sent for batches / size of the batches", stats.overhead.toFixed(2));
+printRow("wall time, CPU time", `${((performance.now() - started) / 1_000).toFixed(1)} s, ${(process.cpuUsage().user / 1e6).toFixed(1)} s`);
+printRow("memory", `${Math.round(process.memoryUsage().rss / 2 ** 20)} MiB`);

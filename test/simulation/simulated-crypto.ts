@@ -7,13 +7,13 @@ import type { Batch } from "../../src/search/batch.ts";
 import type { VerifiedBatch } from "../../src/search/shared/events.ts";
 
 /** Remembers the results of checks, since a thousand simulated nodes share the same objects. */
-export class Signed {
+export class SignatureCache {
 	readonly batches = new WeakMap<Batch, VerifiedBatch>();
 	readonly leases = new WeakMap<SignedLease, boolean>();
 }
 
 export interface SimulatedCryptoDependencies {
-	readonly signed: Signed;
+	readonly signatureCache: SignatureCache;
 	readonly clock: Clock;
 	readonly answer: (input: Input) => void;
 }
@@ -23,11 +23,11 @@ const CHECK_MS = 1;
 
 export class SimulatedCrypto {
 	readonly #dependencies: SimulatedCryptoDependencies;
-	readonly #signed: Signed;
+	readonly #cache: SignatureCache;
 
 	constructor(dependencies: SimulatedCryptoDependencies) {
 		this.#dependencies = dependencies;
-		this.#signed = dependencies.signed;
+		this.#cache = dependencies.signatureCache;
 	}
 
 	verify(id: number, key: string, text: string, sig: string): void {
@@ -37,7 +37,7 @@ export class SimulatedCrypto {
 
 	verifyBatches(id: number, batches: readonly Batch[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.after(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#answerFor(batch)) }));
+		clock.after(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#verifyBatch(batch)) }));
 	}
 
 	verifyLeases(id: number, leases: readonly SignedLease[]): void {
@@ -45,41 +45,41 @@ export class SimulatedCrypto {
 		clock.after(CHECK_MS, () => answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }));
 	}
 
-	#answerFor(batch: Batch): VerifiedBatch {
-		const known = this.#signed.batches.get(batch);
-		if (known !== undefined) return known;
+	#verifyBatch(batch: Batch): VerifiedBatch {
+		const cached = this.#cache.batches.get(batch);
+		if (cached !== undefined) return cached;
 		const text = batchText(batch);
 		const answer = signature(batch.key, text) === batch.sig ? { hash: hashOf(text), bytes: byteLength(text) } : null;
-		this.#signed.batches.set(batch, answer);
+		this.#cache.batches.set(batch, answer);
 		return answer;
 	}
 
 	#isSigned(lease: SignedLease): boolean {
-		const known = this.#signed.leases.get(lease);
-		if (known !== undefined) return known;
+		const cached = this.#cache.leases.get(lease);
+		if (cached !== undefined) return cached;
 		const isSigned = signature(lease.key, leaseText(lease)) === lease.sig;
-		this.#signed.leases.set(lease, isSigned);
+		this.#cache.leases.set(lease, isSigned);
 		return isSigned;
 	}
 }
 
 /** A simulated key: 43 characters, like a real public key. */
 export function keyOf(name: string): string {
-	return stretched(name, 43);
+	return fakeDigest(name, 43);
 }
 
 export function hashOf(text: string): string {
-	return stretched(text, 43);
+	return fakeDigest(text, 43);
 }
 
 export function signature(key: string, text: string): string {
-	return stretched(`${key} ${text}`, 86);
+	return fakeDigest(`${key} ${text}`, 86);
 }
 
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /** Pseudo-random characters of base64url, always the same for the same text. */
-function stretched(text: string, characters: number): string {
+function fakeDigest(text: string, characters: number): string {
 	let one = 0x811c9dc5;
 	let other = 0x9e3779b9;
 	for (let index = 0; index < text.length; index++) {

@@ -7,7 +7,7 @@ import { SimulatedEngine, type Lie, SECONDS_PER_CHECK } from "./simulated-engine
 import { Invariants } from "./invariants.ts";
 import { SimulatedDatabase } from "./simulated-database.ts";
 import { SimulatedProofs } from "./simulated-proofs.ts";
-import { isFactor, refutes } from "./nature.ts";
+import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
 import type { Core } from "../../src/node/core.ts";
 import { createCore } from "../../src/node/create-core.ts";
@@ -41,14 +41,14 @@ export interface SimulatedDaemonOptions {
 	/** The time between two searches; 0: it never pauses. */
 	readonly generateEveryMs?: number;
 	/** Whether to check the invariants after each step, which takes a quarter of the time; default: true. */
-	readonly isWatched?: boolean;
-	/** A planted fault: after a suspension the process runs its timers before it reads its sockets. */
+	readonly checksInvariants?: boolean;
+	/** A mutation (mutations.ts): after a suspension the process runs its timers before it reads its sockets. */
 	readonly readsLate?: boolean;
 }
 
 export interface SimulationDependencies {
 	readonly clock: Clock;
-	readonly chance: SeededRandom;
+	readonly random: SeededRandom;
 	readonly connections: Connections;
 }
 
@@ -61,7 +61,7 @@ const TESTS_AT_ONCE = 4;
 /** The time to write the last batch before the process ends. */
 const STOPPED_AFTER_MS = 10;
 /** The default time of a test, as for small exponents on a real engine. With it, nodes that search at different times rarely find the same prime. */
-const QUICK_SECONDS = 0.02;
+const DEFAULT_SECONDS_PER_TEST = 0.02;
 
 export class SimulatedDaemon implements Host {
 	readonly port: number;
@@ -82,41 +82,42 @@ export class SimulatedDaemon implements Host {
 	#crypto!: SimulatedCrypto;
 	#proofs!: SimulatedProofs;
 	key: string;
-	readonly ledger: SimulatedDatabase;
+	readonly database: SimulatedDatabase;
 	/** How many milliseconds of each unfinished test are done. */
 	readonly #saves = new Map<number, number>();
 	/** Makes it return false results, like a faulty machine or a liar. */
 	lie: Lie | null = null;
 	/** Whether to check the invariants after each step. */
-	isWatched: boolean;
+	checksInvariants: boolean;
 	/** Whether it takes work and never finishes a test. */
 	isIdle = false;
 	/** How many times faster its tests are than they should be. */
-	haste = 1;
+	speedup = 1;
 	/** The error of its clock. It takes effect at the next start. */
 	clockErrorMs = 0;
+	/** The clock error since the latest start. */
 	#errorMs = 0;
-	/** It never sends messages of this type. */
+	/** A message type that it never sends. */
 	withholds: string | null = null;
 	/** How many tests have ended before this start. */
-	testsDone = 0;
+	testsBeforeStart = 0;
 	/** Called for each output. */
 	onOutput: (output: Output) => void = () => {};
 	/** Called for each test that ends. */
 	onTested: (exponent: number) => void = () => {};
 	/** Called for each message that is sent, with the number of recipients. */
 	onSent: (message: AnyMessage, copies: number) => void = () => {};
-	#findsMore = true;
-	#messageIds = 0;
+	#findsPrimes = true;
+	#lastMessageId = 0;
 
 	constructor(options: SimulatedDaemonOptions, simulation: SimulationDependencies) {
 		this.port = options.id;
 		this.#options = options;
-		this.isWatched = options.isWatched ?? true;
+		this.checksInvariants = options.checksInvariants ?? true;
 		this.#simulation = simulation;
 		this.#timer = new Timer(simulation.clock);
 		this.key = keyOf(`node ${options.id}`);
-		this.ledger = new SimulatedDatabase(simulation.clock, simulation.connections.archive);
+		this.database = new SimulatedDatabase(simulation.clock, simulation.connections.archive);
 		simulation.connections.attach(this);
 	}
 
@@ -130,11 +131,11 @@ export class SimulatedDaemon implements Host {
 
 	/** How many tests have ended since its first start. */
 	get tests(): number {
-		return this.testsDone + (this.isUp ? this.#engine.done : 0);
+		return this.testsBeforeStart + (this.isUp ? this.#engine.done : 0);
 	}
 
 	secondsPerTest(exponent: number): number {
-		return this.#options.secondsPerTest?.(exponent) ?? QUICK_SECONDS;
+		return this.#options.secondsPerTest?.(exponent) ?? DEFAULT_SECONDS_PER_TEST;
 	}
 
 	get isLiar(): boolean {
@@ -147,25 +148,25 @@ export class SimulatedDaemon implements Host {
 
 	up(): void {
 		if (this.isUp) return;
-		const { clock, chance } = this.#simulation;
+		const { clock, random } = this.#simulation;
 		this.isUp = true;
 		this.incarnation++;
 		this.#links.clear();
 		this.#unread.clear();
 		this.#errorMs = this.clockErrorMs;
-		this.#messageIds = Math.max(EPOCH_MS + Math.floor(clock.now), this.#messageIds + 1);
+		this.#lastMessageId = Math.max(EPOCH_MS + Math.floor(clock.now), this.#lastMessageId + 1);
 		const { id, peers, advertise } = this.#options;
 		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.#options;
-		const { largestTestable, secondsPerTest = () => QUICK_SECONDS } = this.#options;
+		const { largestTestable, secondsPerTest = () => DEFAULT_SECONDS_PER_TEST } = this.#options;
 		const timing = { ...TIMING, generateEveryMs: this.#options.generateEveryMs ?? TIMING.generateEveryMs };
 		const range = { key: this.key, from, to, workers, testsAtOnce: TESTS_AT_ONCE * workers, doubleCheck };
 		const { links = DIALLED_LINKS } = this.#options;
-		const options = { id, peers, advertise, links, timing, primeTtl: 2, firstMessageId: this.#messageIds, searches: workers > 0 };
+		const options = { id, peers, advertise, links, timing, primeTtl: 2, firstMessageId: this.#lastMessageId, searches: workers > 0 };
 		const core = createCore(
 			{ ...options, search, searchOptions: range },
 			{
-				random: chance.next,
-				challenge: () => keyOf(String(chance.next())),
+				random: random.next,
+				challenge: () => keyOf(String(random.next())),
 				sign: (text) => signature(this.key, text),
 				hash: hashOf,
 				refutes,
@@ -182,15 +183,20 @@ export class SimulatedDaemon implements Host {
 			if (input.type === "tested") this.onTested(input.exponent);
 			this.feed(input);
 		};
-		const hasty = (exponent: number): number => secondsPerTest(exponent) / this.haste;
+		const actualSecondsPerTest = (exponent: number): number => secondsPerTest(exponent) / this.speedup;
 		this.#proofs = new SimulatedProofs({ clock, answer });
 		this.#engine = new SimulatedEngine(
-			{ largestTestable: this.isIdle ? 0 : largestTestable, workers, secondsPerTest: hasty, isProving: this.#options.isProving ?? false },
-			{ clock, chance, answer, proofs: this.#proofs, saves: this.#saves },
+			{
+				largestTestable: this.isIdle ? 0 : largestTestable,
+				workers,
+				secondsPerTest: actualSecondsPerTest,
+				isProving: this.#options.isProving ?? false,
+			},
+			{ clock, random, answer, proofs: this.#proofs, saves: this.#saves },
 		);
 		this.#engine.lie = this.lie;
-		this.#crypto = new SimulatedCrypto({ clock, answer, signed: this.#simulation.connections.signed });
-		if (!this.#findsMore) this.#engine.findNoMore();
+		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache: this.#simulation.connections.signatureCache });
+		if (!this.#findsPrimes) this.#engine.stopFindingPrimes();
 		const invariants = new Invariants(id, core, {
 			unread: this.#unread,
 			isLiar: (peer) => this.#simulation.connections.isLiar(peer),
@@ -199,7 +205,7 @@ export class SimulatedDaemon implements Host {
 			{
 				handle: (now, input) => {
 					const outputs = core.handle(now, input);
-					if (this.isWatched) invariants.check(now, input, outputs);
+					if (this.checksInvariants) invariants.check(now, input, outputs);
 					return outputs;
 				},
 				timerAt: () => core.timerAt(),
@@ -209,8 +215,8 @@ export class SimulatedDaemon implements Host {
 				observer: { performed: (output) => this.onOutput(output), write: () => {} },
 			},
 		);
-		this.feed({ type: "start", restored: this.ledger.open(answer) });
-		this.feed({ type: "restored-records", records: this.ledger.records() });
+		this.feed({ type: "start", restored: this.database.open(answer) });
+		this.feed({ type: "restored-records", records: this.database.records() });
 		this.feed({ type: "loaded" });
 	}
 
@@ -221,25 +227,25 @@ export class SimulatedDaemon implements Host {
 		this.#simulation.clock.after(STOPPED_AFTER_MS, () => this.incarnation === incarnation && this.down(true, false));
 	}
 
-	/** Ends the process. It keeps what was written, unless it crashed. isSeen: whether its peers notice at once. */
-	down(isSeen: boolean, isCrash = true): void {
+	/** Ends the process. It keeps what was written, unless it crashed. isNoticed: whether its peers notice at once. */
+	down(isNoticed: boolean, isCrash = true): void {
 		if (!this.isUp) return;
-		this.#messageIds = this.node.base.messageId;
+		this.#lastMessageId = this.node.base.messageId;
 		this.isUp = false;
 		this.#timer.cancel();
 		this.#driver.stop();
 		this.#engine.stop(isCrash);
-		if (isCrash) this.ledger.crash();
-		else this.ledger.close();
-		this.testsDone += this.#engine.done;
-		this.#simulation.connections.drop(this, isSeen);
+		if (isCrash) this.database.crash();
+		else this.database.close();
+		this.testsBeforeStart += this.#engine.done;
+		this.#simulation.connections.drop(this, isNoticed);
 	}
 
 	/** Restarts it with a new key and an empty database. */
 	changeKey(): void {
 		this.down(true);
 		this.key = keyOf(`node ${this.port}, life ${this.incarnation}`);
-		this.ledger.lose();
+		this.database.lose();
 		this.up();
 	}
 
@@ -249,14 +255,14 @@ export class SimulatedDaemon implements Host {
 	}
 
 	/** From now on it finds no primes. */
-	findNoMore(): void {
-		this.#findsMore = false;
-		this.#engine.findNoMore();
+	stopFindingPrimes(): void {
+		this.#findsPrimes = false;
+		this.#engine.stopFindingPrimes();
 	}
 
 	feed(input: Input): void {
 		if (!this.#isStalled) return this.#driver.feed(input);
-		this.#inTurn("reading", () => this.#driver.feed(input));
+		this.#runInPhase("reading", () => this.#driver.feed(input));
 	}
 
 	opened(opened: LinkOpened): void {
@@ -271,7 +277,7 @@ export class SimulatedDaemon implements Host {
 	received(link: number, received: Received): void {
 		if (!this.#isStalled) return this.#driver.feed({ type: "received", link, received });
 		this.#unread.set(link, (this.#unread.get(link) ?? 0) + 1);
-		this.#inTurn("reading", () => {
+		this.#runInPhase("reading", () => {
 			this.#unread.set(link, this.#unread.get(link)! - 1);
 			this.#driver.feed({ type: "received", link, received });
 		});
@@ -289,16 +295,16 @@ export class SimulatedDaemon implements Host {
 				now: () => clock.now + this.#errorMs,
 				after: (forMs, call) => {
 					const { incarnation } = this;
-					clock.after(forMs, () => this.incarnation === incarnation && this.#inTurn("timer", call));
+					clock.after(forMs, () => this.incarnation === incarnation && this.#runInPhase("timer", call));
 				},
-				setTimer: (time, wake) => this.#timer.set(time - this.#errorMs, () => this.#inTurn("timer", wake)),
+				setTimer: (time, wake) => this.#timer.set(time - this.#errorMs, () => this.#runInPhase("timer", wake)),
 			},
 			connections: {
 				send: ({ to, message }) => {
 					if (message.msg_type === this.withholds) return;
 					this.onSent(message, to.length);
-					// An honest node sends only valid messages, so they are parsed only if the node is watched.
-					const received = this.isWatched ? parseMessage(JSON.stringify(message)) : ({ kind: "message", message } as const);
+					// An honest node sends only valid messages, so they are parsed only if invariants are checked.
+					const received = this.checksInvariants ? parseMessage(JSON.stringify(message)) : ({ kind: "message", message } as const);
 					for (const { link } of to) connections.send(link, received);
 				},
 				dial: ({ address }) => connections.dial(this, address),
@@ -315,8 +321,8 @@ export class SimulatedDaemon implements Host {
 				ban: () => {},
 			},
 			storage: {
-				write: (records, isDurable, done) => this.ledger.write(records, isDurable, done),
-				"read-batches": ({ id, wants }) => this.ledger.readBatches(id, wants),
+				write: (records, isDurable, done) => this.database.write(records, isDurable, done),
+				"read-batches": ({ id, wants }) => this.database.readBatches(id, wants),
 			},
 			signatures: {
 				verify: ({ id, key, text, sig }) => this.#crypto.verify(id, key, text, sig),
@@ -330,7 +336,7 @@ export class SimulatedDaemon implements Host {
 			},
 			proofs: {
 				"read-piece": ({ id, hash, at }) => this.#proofs.read(id, hash, at),
-				"store-piece": ({ hash, at, bytes }) => this.#proofs.keep(hash, at, bytes),
+				"store-piece": ({ hash, at, bytes }) => this.#proofs.storePiece(hash, at, bytes),
 				"check-proof": ({ exponent, hash }) => this.#proofs.check(exponent, hash),
 				"drop-proof": ({ hash }) => this.#proofs.drop(hash),
 			},
@@ -342,13 +348,13 @@ export class SimulatedDaemon implements Host {
 	}
 
 	/** After a suspension, a process first reads its sockets and then runs its timers. */
-	#inTurn(phase: "reading" | "timer", happen: () => void): void {
+	#runInPhase(phase: "reading" | "timer", callback: () => void): void {
 		const { clock } = this.#simulation;
 		const { incarnation } = this;
 		const isFirst = (phase === "reading") !== (this.#options.readsLate ?? false);
 		const until = this.#stalledUntil + (isFirst ? 0 : SECOND_PHASE_MS);
-		if (clock.now >= until) return this.isUp ? happen() : undefined;
+		if (clock.now >= until) return this.isUp ? callback() : undefined;
 		// It may have been suspended again in the meantime.
-		clock.at(until, () => this.incarnation === incarnation && this.isUp && this.#inTurn(phase, happen));
+		clock.at(until, () => this.incarnation === incarnation && this.isUp && this.#runInPhase(phase, callback));
 	}
 }

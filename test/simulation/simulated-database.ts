@@ -14,7 +14,7 @@ import type { RestoredSearch, StoredLease } from "../../src/search/shared/events
 
 const WRITE_MS = 2;
 /** The time until a write that is not durable has reached the disk. */
-const SOON_MS = 1_000;
+const FLUSH_MS = 1_000;
 
 interface Stored {
 	readonly chains: Map<string, Chain>;
@@ -28,8 +28,8 @@ export class SimulatedDatabase {
 	readonly #clock: Clock;
 	readonly #archive: Archive;
 	readonly #stored: Stored = { chains: new Map(), primes: new Map(), forks: [], lease: null, standing: { known: [], wrong: [] } };
-	/** Recent writes, which a crash before their time undoes. */
-	readonly #soft: { readonly at: number; readonly batches: readonly HashedBatch[] }[] = [];
+	/** Recent writes that are not durable. A crash before the time `at` undoes them. */
+	readonly #unflushed: { readonly at: number; readonly batches: readonly HashedBatch[] }[] = [];
 	#answer: (input: Input) => void = () => {};
 	/** Whether an earlier database was lost and no peer was asked for the end of the journal yet. */
 	#isLost = false;
@@ -75,13 +75,13 @@ export class SimulatedDatabase {
 
 	crash(): void {
 		const { now } = this.#clock;
-		for (const { at, batches } of this.#soft) if (at > now) for (const { batch } of batches) this.#undo(batch);
+		for (const { at, batches } of this.#unflushed) if (at > now) for (const { batch } of batches) this.#undo(batch);
 		this.close();
 	}
 
 	/** Closes the database in an orderly way. */
 	close(): void {
-		this.#soft.length = 0;
+		this.#unflushed.length = 0;
 		this.#answer = () => {};
 	}
 
@@ -162,13 +162,13 @@ export class SimulatedDatabase {
 		}
 		for (const hashed of batches) {
 			const { key, seq } = hashed.batch;
-			const chain = this.#stored.chains.get(key) ?? this.#archive.begin(key);
+			const chain = this.#stored.chains.get(key) ?? this.#archive.emptyChain(key);
 			if (seq > chain.length + 1) return new Error(`a gap in the journal of ${key}: ${seq} after ${chain.length}`);
 			if (seq === chain.length + 1) this.#stored.chains.set(key, this.#archive.append(chain, hashed));
 		}
 		const { now } = this.#clock;
-		while (this.#soft.length > 0 && this.#soft[0]!.at <= now) this.#soft.shift();
-		if (!isDurable && batches.length > 0) this.#soft.push({ at: now + SOON_MS, batches });
+		while (this.#unflushed.length > 0 && this.#unflushed[0]!.at <= now) this.#unflushed.shift();
+		if (!isDurable && batches.length > 0) this.#unflushed.push({ at: now + FLUSH_MS, batches });
 		for (const { exponent, finder, message, isTested } of primes)
 			this.#stored.primes.set(exponent, { exponent, finder, message, isTested });
 		this.#stored.forks.push(...forks);
@@ -189,5 +189,5 @@ export class SimulatedDatabase {
 }
 
 function* batchesIn({ batches, length }: Chain): Generator<ArchivedBatch> {
-	for (let place = 0; place < length; place++) yield batches[place]!;
+	for (let index = 0; index < length; index++) yield batches[index]!;
 }

@@ -2,7 +2,7 @@
 // simulated residues that are equal on all engines. A faulty machine can return false ones.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
-import { FACTORS_TO, factorOf } from "./nature.ts";
+import { MAX_FACTOR_K, factorOf } from "./small-factors.ts";
 import type { SimulatedProofs } from "./simulated-proofs.ts";
 import { falseResidue, prpResidueOf, residueOf } from "./residues.ts";
 import type { Input } from "../../src/node/events.ts";
@@ -27,7 +27,7 @@ export interface SimulatedEngineOptions {
 
 export interface SimulatedEngineDependencies {
 	readonly clock: Clock;
-	readonly chance: SeededRandom;
+	readonly random: SeededRandom;
 	readonly proofs: SimulatedProofs;
 	/** How long each unfinished test has run. This survives the end of the process. */
 	readonly saves: Map<number, number>;
@@ -46,7 +46,7 @@ export class SimulatedEngine {
 	/** The waiting tests, each with the requested kind. */
 	readonly #waiting = new Map<number, TestKind | undefined>();
 	readonly #running = new Map<number, Running>();
-	#finds = true;
+	#completesTests = true;
 	/** Returns false results, if set. */
 	lie: Lie | null = null;
 	/** The number of completed tests. */
@@ -59,14 +59,14 @@ export class SimulatedEngine {
 
 	test(exponent: number, kind?: TestKind): void {
 		this.#waiting.set(exponent, kind);
-		this.#start();
+		this.#startWaiting();
 	}
 
 	cancel(exponent: number): void {
 		this.#waiting.delete(exponent);
 		this.#save(exponent, 1);
 		this.#running.delete(exponent);
-		this.#start();
+		this.#startWaiting();
 	}
 
 	/** The process ends. A crash loses what was not saved yet. */
@@ -84,26 +84,26 @@ export class SimulatedEngine {
 	}
 
 	check(exponent: number): void {
-		const { clock, chance, answer } = this.#dependencies;
-		clock.after(SECONDS_PER_CHECK * 1_000 * chance.between(0.01, 2), () =>
+		const { clock, random, answer } = this.#dependencies;
+		clock.after(SECONDS_PER_CHECK * 1_000 * random.between(0.01, 2), () =>
 			answer({ type: "verdict", exponent, ...this.#verdict(exponent) }),
 		);
 	}
 
 	/** From now on no test ends. */
-	findNoMore(): void {
-		this.#finds = false;
+	stopFindingPrimes(): void {
+		this.#completesTests = false;
 	}
 
-	#start(): void {
-		const { clock, chance, saves } = this.#dependencies;
+	#startWaiting(): void {
+		const { clock, random, saves } = this.#dependencies;
 		for (const [exponent, kind] of this.#waiting) {
 			if (this.#running.size >= this.#options.workers) return;
 			this.#waiting.delete(exponent);
 			const running = { startedAt: clock.now, savedMs: saves.get(exponent) ?? 0 };
 			this.#running.set(exponent, running);
 			if (exponent > this.#options.largestTestable) continue;
-			const seconds = this.#options.secondsPerTest(exponent) * chance.between(0.9, 1.1);
+			const seconds = this.#options.secondsPerTest(exponent) * random.between(0.9, 1.1);
 			clock.after(Math.max(0, seconds * 1_000 - running.savedMs), () => this.#end(exponent, running, kind));
 		}
 	}
@@ -115,42 +115,42 @@ export class SimulatedEngine {
 		this.#dependencies.saves.set(exponent, running.savedMs + Math.floor(ranMs / everyMs) * everyMs);
 	}
 
-	#end(exponent: number, running: Running, asked: TestKind | undefined): void {
-		if (this.#running.get(exponent) !== running || !this.#finds) return;
+	#end(exponent: number, running: Running, requestedKind: TestKind | undefined): void {
+		if (this.#running.get(exponent) !== running || !this.#completesTests) return;
 		this.#running.delete(exponent);
 		this.#dependencies.saves.delete(exponent);
 		this.done++;
-		const { chance, proofs, answer } = this.#dependencies;
-		const kind = asked ?? (this.#options.isProving ? "PRP" : "LL");
-		const outcome = this.lie?.(exponent, chance) ?? outcomeOf(exponent, kind, chance);
+		const { random, proofs, answer } = this.#dependencies;
+		const kind = requestedKind ?? (this.#options.isProving ? "PRP" : "LL");
+		const outcome = this.lie?.(exponent, random) ?? outcomeOf(exponent, kind, random);
 		const isProved = outcome.kind === "PRP" && this.#options.isProving;
 		answer({ type: "tested", exponent, outcome: isProved ? { ...outcome, proof: proofs.make(exponent, outcome.res64) } : outcome });
-		this.#start();
+		this.#startWaiting();
 	}
 
 	#verdict(exponent: number): { readonly verdict: Verdict; readonly outcome: TestOutcome | null } {
 		if (exponent > this.#options.largestTestable) return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
-		const { chance } = this.#dependencies;
+		const { random } = this.#dependencies;
 		return {
 			verdict: isKnownMersenne(exponent) ? "prime" : "composite",
-			outcome: this.lie?.(exponent, chance) ?? outcomeOf(exponent, "LL", chance),
+			outcome: this.lie?.(exponent, random) ?? outcomeOf(exponent, "LL", random),
 		};
 	}
 }
 
 /** Returns a false result; null for the correct one. */
-export type Lie = (exponent: number, chance: SeededRandom) => TestOutcome | null;
+export type Lie = (exponent: number, random: SeededRandom) => TestOutcome | null;
 
 export const LIES = {
-	residue: (exponent, chance) => ({ kind: "LL", res64: falseResidue(exponent, chance), shift: chance.integer(0, exponent - 1) }),
-	factor: (exponent, chance) => ({ kind: "factor", factor: String(2 * chance.integer(41, FACTORS_TO) * exponent + 1) }),
-	proof: (exponent, chance) => ({ kind: "PRP", res64: falseResidue(exponent, chance), shift: chance.integer(0, exponent - 1) }),
-	prime: (exponent, chance) => ({ kind: "LL", res64: "0000000000000000", shift: chance.integer(0, exponent - 1) }),
+	residue: (exponent, random) => ({ kind: "LL", res64: falseResidue(exponent, random), shift: random.integer(0, exponent - 1) }),
+	factor: (exponent, random) => ({ kind: "factor", factor: String(2 * random.integer(41, MAX_FACTOR_K) * exponent + 1) }),
+	proof: (exponent, random) => ({ kind: "PRP", res64: falseResidue(exponent, random), shift: random.integer(0, exponent - 1) }),
+	prime: (exponent, random) => ({ kind: "LL", res64: "0000000000000000", shift: random.integer(0, exponent - 1) }),
 } satisfies Readonly<Record<string, Lie>>;
 
 /** The correct result: a small factor if there is one, otherwise a residue. */
-function outcomeOf(exponent: number, kind: TestKind, chance: SeededRandom): TestOutcome {
+function outcomeOf(exponent: number, kind: TestKind, random: SeededRandom): TestOutcome {
 	const factor = factorOf(exponent);
 	if (factor !== null) return { kind: "factor", factor };
-	return { kind, res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent), shift: chance.integer(0, exponent - 1) };
+	return { kind, res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent), shift: random.integer(0, exponent - 1) };
 }

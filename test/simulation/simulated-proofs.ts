@@ -22,7 +22,7 @@ export class SimulatedProofs {
 	/** The complete files by their hashes, in base64url. */
 	readonly files = new Map<string, string>();
 	/** Files that are being downloaded. */
-	readonly #coming = new Map<string, string>();
+	readonly #downloads = new Map<string, string>();
 
 	constructor(dependencies: SimulatedProofsDependencies) {
 		this.#dependencies = dependencies;
@@ -43,22 +43,22 @@ export class SimulatedProofs {
 		clock.after(READ_MS, () => answer({ type: "piece-read", id, bytes }));
 	}
 
-	keep(hash: string, at: number, bytes: string): void {
-		this.#coming.set(hash, (at === 0 ? "" : (this.#coming.get(hash) ?? "")) + bytes);
+	storePiece(hash: string, at: number, bytes: string): void {
+		this.#downloads.set(hash, (at === 0 ? "" : (this.#downloads.get(hash) ?? "")) + bytes);
 	}
 
 	check(exponent: number, hash: string): void {
 		const { clock, answer } = this.#dependencies;
-		const file = this.#coming.get(hash) ?? "";
+		const file = this.#downloads.get(hash) ?? "";
 		const [, res64 = ""] = file.split("_");
 		const isTrue = file.startsWith(`M${exponent}_`) && res64 === prpResidueOf(exponent);
 		let verdict: ProofVerdict = isTrue ? { type: "holds", res64 } : { type: "false" };
 		if (hashOf(file) !== hash) verdict = { type: "wrong-file" };
-		if (verdict.type === "holds" && this.#coming.delete(hash)) this.files.set(hash, file);
+		if (verdict.type === "holds" && this.#downloads.delete(hash)) this.files.set(hash, file);
 		clock.after(CHECK_MS, () => answer({ type: "proof-checked", exponent, verdict }));
 	}
 
 	drop(hash: string): void {
-		if (!this.#coming.delete(hash)) this.files.delete(hash);
+		if (!this.#downloads.delete(hash)) this.files.delete(hash);
 	}
 }

@@ -1,14 +1,14 @@
-// Runs many plans: `npm run simulate -- --storm --seeds N`. A plan that fails is reduced, printed, and added to failed-storms.jsonl, which the tests
-// repeat from then on. The exit code is 1 if a plan failed, or if a planted fault was not found.
+// Runs many plans: `npm run simulate -- --storm --seeds N`. A plan that fails is shrunk, printed, and added to failed-storms.jsonl, which the tests
+// replay from then on. The exit code is 1 if a plan failed, or if a mutation (--plant) was not detected.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { commandOf, failure, planOf, shrink } from "./storm.ts";
-import { PLANT_NAMES } from "./plants.ts";
+import { commandOf, failureOf, planOf, shrink } from "./storm.ts";
+import { MUTATION_NAMES } from "./mutations.ts";
 import type { Plan } from "./storm.ts";
-import { FAULTS } from "./troubles.ts";
+import { FAULTS } from "./faults.ts";
 
 /** One plan on each line. */
-const FAILED = fileURLToPath(new URL("failed-storms.jsonl", import.meta.url));
+const FAILED_PLANS_FILE = fileURLToPath(new URL("failed-storms.jsonl", import.meta.url));
 
 /** The parts of the plan that the command line sets. The rest follows from the seed. */
 export interface StormOptions {
@@ -24,35 +24,35 @@ export interface StormOptions {
 	readonly plant?: string | undefined;
 }
 
-export function playStorms(options: StormOptions): void {
+export function runStorms(options: StormOptions): void {
 	const started = performance.now();
 	const seeds = seedsOf(options);
 	let failed = 0;
 	for (const seed of seeds) {
 		const plan = planFor(seed, options);
-		const error = failure(plan);
+		const error = failureOf(plan);
 		if (error === null) continue;
 		failed++;
 		process.stdout.write(`seed ${seed}: ${error.message}\n${seeds.length === 1 ? `${error.stack}\n` : ""}`);
-		if (plan.plant === undefined) appendFileSync(FAILED, `${JSON.stringify(reportReduced(plan))}\n`);
+		if (plan.mutation === undefined) appendFileSync(FAILED_PLANS_FILE, `${JSON.stringify(shrinkAndReport(plan))}\n`);
 	}
 	process.stdout.write(`${seeds.length} storms, ${failed} failed, ${((performance.now() - started) / 1_000).toFixed(1)} s\n`);
 	if (failed > 0) process.exitCode = 1;
 }
 
-/** Looks for the first seed that detects a planted fault; "all": for each of them. */
-export function findPlants(name: string, options: StormOptions): void {
-	for (const plant of PLANT_NAMES.filter((each) => name === "all" || name === each)) {
-		const seed = seedsOf(options).find((each) => failure({ ...planFor(each, options), plant }) !== null);
-		process.stdout.write(`${plant}: ${seed === undefined ? "not found" : `found by seed ${seed}`}\n`);
+/** Looks for the first seed that detects the mutation with this name, or each mutation if the name is "all". */
+export function detectMutations(name: string, options: StormOptions): void {
+	for (const mutation of MUTATION_NAMES.filter((each) => name === "all" || name === each)) {
+		const seed = seedsOf(options).find((each) => failureOf({ ...planFor(each, options), mutation }) !== null);
+		process.stdout.write(`${mutation}: ${seed === undefined ? "not found" : `found by seed ${seed}`}\n`);
 		if (seed === undefined) process.exitCode = 1;
-		else reportReduced({ ...planFor(seed, options), plant });
+		else shrinkAndReport({ ...planFor(seed, options), mutation });
 	}
 }
 
-function reportReduced(plan: Plan): Plan {
+function shrinkAndReport(plan: Plan): Plan {
 	const smallest = shrink(plan);
-	process.stdout.write(`  ${failure(smallest)?.message}\n  ${commandOf(smallest)}\n`);
+	process.stdout.write(`  ${failureOf(smallest)?.message}\n  ${commandOf(smallest)}\n`);
 	return smallest;
 }
 
@@ -62,14 +62,14 @@ function seedsOf({ seed = "1", seeds = "1" }: StormOptions): number[] {
 
 /** The plans that have failed before. */
 export function failedStorms(): Plan[] {
-	if (!existsSync(FAILED)) return [];
-	const lines = readFileSync(FAILED, "utf8").split("\n").filter(Boolean);
+	if (!existsSync(FAILED_PLANS_FILE)) return [];
+	const lines = readFileSync(FAILED_PLANS_FILE, "utf8").split("\n").filter(Boolean);
 	return lines.map((line): Plan => JSON.parse(line));
 }
 
 function planFor(seed: number, { nodes, minutes, liars, naive, loss, search, troubles, plant }: StormOptions): Plan {
 	const plan = planOf(seed);
-	const planted = PLANT_NAMES.find((name) => name === plant);
+	const mutation = MUTATION_NAMES.find((name) => name === plant);
 	return {
 		seed,
 		nodes: nodes === undefined ? plan.nodes : Number(nodes),
@@ -78,7 +78,7 @@ function planFor(seed: number, { nodes, minutes, liars, naive, loss, search, tro
 		naive: naive === undefined ? plan.naive : Number(naive),
 		isLoss: loss === undefined ? plan.isLoss : loss === "1",
 		search: search === "alone" || search === "shared" ? search : plan.search,
-		troubles: troubles === undefined ? FAULTS : FAULTS.filter((trouble) => troubles.split(",").includes(trouble)),
-		...(planted === undefined ? {} : { plant: planted }),
+		troubles: troubles === undefined ? FAULTS : FAULTS.filter((fault) => troubles.split(",").includes(fault)),
+		...(mutation === undefined ? {} : { mutation }),
 	};
 }

@@ -1,5 +1,5 @@
 // A hostile peer that answers each message of the shared search with garbage: with malformed data of every kind, and with well-formed false statements
-// about other keys and under a valid key of its own. It reconnects whenever it is disconnected.
+// about other keys and under a valid key of its own. It reconnects when it has lost all its links.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -24,25 +24,24 @@ const MALFORMED: readonly unknown[] = [
 	{ key: "A".repeat(43), number: 1, cells: [2, 1], seconds: 60, sig: "A".repeat(86) },
 ];
 const KINDS = ["HAVE", "WANT", "LEASE", "RESULT"] as const;
-/** How many messages it sends in answer to one. */
-const ANSWERS = 3;
-const COME_BACK_MS = 200;
+const ANSWERS_PER_MESSAGE = 3;
+const RECONNECT_MS = 200;
 
-interface GarblerOptions extends HostileOptions {
+interface GarbagePeerOptions extends HostileOptions {
 	/** The blocks that it leases forever without working on them. */
 	readonly blocks: readonly number[];
 }
 
-export class Garbler extends HostilePeer {
-	readonly #options: GarblerOptions;
-	readonly #own = keyOf("garbage");
+export class GarbagePeer extends HostilePeer {
+	readonly #options: GarbagePeerOptions;
+	readonly #ownKey = keyOf("garbage");
 	/** Its own key, and those that it has received. */
-	readonly #keys = [this.#own];
+	readonly #keys = [this.#ownKey];
 	#turn = 0;
 	/** The kinds of messages that it has sent, well-formed ones ("lie") and malformed ones. */
-	readonly said = new Set<string>();
+	readonly sentKinds = new Set<string>();
 
-	constructor(options: GarblerOptions, simulation: SimulationDependencies) {
+	constructor(options: GarbagePeerOptions, simulation: SimulationDependencies) {
 		super(options, simulation);
 		this.#options = options;
 		this.begin(options.victims);
@@ -52,32 +51,32 @@ export class Garbler extends HostilePeer {
 		super.closed(link);
 		if (this.links.size > 0) return;
 		const { clock, connections } = this.simulation;
-		for (const victim of this.#options.victims) clock.after(COME_BACK_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
+		for (const victim of this.#options.victims) clock.after(RECONNECT_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
 	}
 
 	received(link: number, received: Received): void {
 		if (received.kind !== "message") return;
 		const { message } = received;
 		if (message.msg_type === "HAVE") for (const [key] of message.data.heads) if (!this.#keys.includes(key)) this.#keys.push(key);
-		if (KINDS.some((kind) => kind === message.msg_type)) for (let answer = 0; answer < ANSWERS; answer++) this.#answer(link);
+		if (KINDS.some((kind) => kind === message.msg_type)) for (let answer = 0; answer < ANSWERS_PER_MESSAGE; answer++) this.#answer(link);
 	}
 
 	protected act(): void {
 		for (const link of this.links) this.send(link, "HAVE", { heads: [], forks: [] });
 	}
 
-	/** One of five answers is malformed, so that it is not disconnected at once. */
+	/** Only one answer in five is malformed, so that the peer is not disconnected at once. */
 	#answer(link: number): void {
 		const turn = this.#turn++;
 		const kind = KINDS[turn % KINDS.length]!;
 		const isMalformed = turn % 5 === 0;
-		this.said.add(`${kind} ${isMalformed ? "malformed" : "lie"}`);
+		this.sentKinds.add(`${kind} ${isMalformed ? "malformed" : "lie"}`);
 		this.send(link, kind, isMalformed ? MALFORMED[(turn / 5) % MALFORMED.length] : this.#lie(kind, turn));
 	}
 
 	#lie(kind: (typeof KINDS)[number], turn: number): unknown {
 		const key = this.#keys[turn % this.#keys.length]!;
-		const sign = (text: string): string => (key === this.#own ? signature(key, text) : "A".repeat(86));
+		const sign = (text: string): string => (key === this.#ownKey ? signature(key, text) : "A".repeat(86));
 		if (kind === "HAVE") return { heads: [[key, 1 + turn, "falsch"]], forks: [key], sum: turn };
 		if (kind === "WANT") return [[key, turn % 3 === 0 ? 0 : 2 ** 40, 8]];
 		if (kind === "LEASE") {

@@ -3,14 +3,15 @@ import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import { headOf, SHARED_VERSION } from "../../src/search/payloads.ts";
 
-interface BoasterOptions extends HostileOptions {
+interface FalseAnnouncerOptions extends HostileOptions {
+	/** The keys whose journals it announces. */
 	readonly keys: readonly string[];
 }
 
-export class Boaster extends HostilePeer {
-	readonly #options: BoasterOptions;
+export class FalseAnnouncer extends HostilePeer {
+	readonly #options: FalseAnnouncerOptions;
 
-	constructor(options: BoasterOptions, simulation: SimulationDependencies) {
+	constructor(options: FalseAnnouncerOptions, simulation: SimulationDependencies) {
 		super(options, simulation);
 		this.#options = options;
 	}

@@ -1,4 +1,4 @@
-// A hostile peer that leases every block that others have just leased, each with the one of its many keys that has the highest weight for the block. It
+// A hostile peer that leases every block that others have just leased, using whichever of its many keys has the highest weight for that block (and so wins the conflict). It
 // never tests anything.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
@@ -12,13 +12,13 @@ import { fnv1a, weight } from "../../src/search/blocks.ts";
 const KEYS = Array.from({ length: 1_000 }, (_, index) => keyOf(`snatcher ${index}`));
 const HASHES = KEYS.map(fnv1a);
 /** Nodes ignore further blocks of a key that has delivered nothing. */
-const BLOCKS_EACH = 16;
+const MAX_BLOCKS_PER_KEY = 16;
 
-export class Snatcher extends HostilePeer {
+export class LeaseThief extends HostilePeer {
 	/** The latest blocks of each of its keys. */
 	readonly #blocks = new Map<string, number[]>();
 	/** How many blocks it took from others. */
-	snatched = 0;
+	stolenBlocks = 0;
 
 	constructor(options: HostileOptions, simulation: SimulationDependencies) {
 		super(options, simulation);
@@ -34,16 +34,16 @@ export class Snatcher extends HostilePeer {
 		if (received.kind !== "message" || received.message.msg_type !== "LEASE") return;
 		const leases = received.message.data
 			.filter(({ key }) => !this.#blocks.has(key))
-			.flatMap(({ cells }) => cells.map((block) => this.#snatch(block)));
+			.flatMap(({ cells }) => cells.map((block) => this.#steal(block)));
 		const latest = [...new Map(leases.map((lease) => [lease.key, lease])).values()];
 		if (latest.length > 0) for (const link of this.links) this.send(link, "LEASE", latest.slice(0, 64));
 	}
 
-	#snatch(block: number): SignedLease {
-		this.snatched++;
-		const heaviest = HASHES.reduce((most, hash, index) => (weight(hash, block) > weight(HASHES[most]!, block) ? index : most), 0);
+	#steal(block: number): SignedLease {
+		this.stolenBlocks++;
+		const heaviest = HASHES.reduce((best, hash, index) => (weight(hash, block) > weight(HASHES[best]!, block) ? index : best), 0);
 		const key = KEYS[heaviest]!;
-		const blocks = [...new Set([...(this.#blocks.get(key) ?? []), block])].slice(-BLOCKS_EACH);
+		const blocks = [...new Set([...(this.#blocks.get(key) ?? []), block])].slice(-MAX_BLOCKS_PER_KEY);
 		this.#blocks.set(key, blocks);
 		const lease = { key, number: this.nextId(), cells: blocks.toSorted((one, other) => one - other), seconds: MIN_LEASE_SECONDS };
 		return { ...lease, sig: signature(key, leaseText(lease)) };

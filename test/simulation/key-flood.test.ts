@@ -9,15 +9,15 @@ import type { WireRecord } from "../../src/search/record.ts";
 import { primesBetween } from "../search/primes.ts";
 
 const HONEST = 4;
-/** The space for the journals of all untrusted keys, which docs/SEARCH.md names. */
-const UNTRUSTED_BYTES = 64 * 2 ** 20;
+/** The space for the journals of all untrusted keys, as stated in docs/SEARCH.md. */
+const MAX_UNTRUSTED_BYTES = 64 * 2 ** 20;
 const seed = Number(process.env["GIMPS_SEED"] ?? 1);
-const OPTIONS = { seed, nodes: HONEST, from: 300_000, to: null, secondsPerTest: 1, spread: 2, isWatched: false } as const;
+const OPTIONS = { seed, nodes: HONEST, from: 300_000, to: null, secondsPerTest: 1, spread: 2, checksInvariants: false } as const;
 
 /** The bytes that a node stores for untrusted keys. */
-function untrustedBytes({ core, ledger }: SharedNetwork["daemons"][number]): number {
+function untrustedBytes({ core, database }: SharedNetwork["daemons"][number]): number {
 	const { journals } = core.shared!;
-	return ledger.journals.filter(({ key }) => journals.table.find(key)?.trust !== "trusted").reduce((sum, { bytes }) => sum + bytes, 0);
+	return database.journals.filter(({ key }) => journals.table.find(key)?.trust !== "trusted").reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 describe("a flood of new keys", () => {
@@ -26,11 +26,11 @@ describe("a flood of new keys", () => {
 		const [newcomer, ...old] = network.daemons.toReversed();
 		for (const daemon of old) daemon.up();
 		network.run(60_000);
-		const known = old.map(({ core }) => core.shared!.evidence.trust.trustedKeys.length);
-		expect(known, `seed ${seed}`).toEqual(old.map(() => HONEST - 2));
+		const trustedCounts = old.map(({ core }) => core.shared!.evidence.trust.trustedKeys.length);
+		expect(trustedCounts, `seed ${seed}`).toEqual(old.map(() => HONEST - 2));
 		const records = (key: number) => [[400_009 + 2 * key, "X", "false"]] as const;
 		const victims = old.map(({ port }) => port);
-		// A node accepts some 2,000 keys on one link.
+		// A node accepts about 2,000 keys on one link.
 		const keys = 2_000;
 		const floods = Array.from(
 			{ length: (1.2 * MAX_JOURNALS) / keys },
@@ -46,11 +46,11 @@ describe("a flood of new keys", () => {
 			expect(trust.trustedKeys, `seed ${seed}`).toHaveLength(HONEST - 1);
 			expect(core.shared!.journals.table.size).toBeLessThanOrEqual(MAX_JOURNALS);
 		}
-		const given = (): number => floods.reduce((sum, flood) => sum + flood.delivered, 0);
-		const before = given();
+		const delivered = (): number => floods.reduce((sum, flood) => sum + flood.delivered, 0);
+		const before = delivered();
 		network.run(30_000);
 		// Deleted journals are not requested again unless they have grown.
-		expect(given() - before, `seed ${seed}`).toBeLessThan(0.1 * MAX_JOURNALS);
+		expect(delivered() - before, `seed ${seed}`).toBeLessThan(0.1 * MAX_JOURNALS);
 	});
 
 	it("that publishes much data fills only the space for untrusted keys, even after a restart", () => {
@@ -61,13 +61,13 @@ describe("a flood of new keys", () => {
 		const records = (key: number) => [[400_009, "X", `${key} `.padEnd(MAX_BATCH_BYTES - 400, "x")]] as const;
 		const flood = new KeyFlood({ port: 6_000, victims: [victim!.port], keys: 3_000, records }, network);
 		network.run(60_000);
-		expect(flood.delivered * MAX_BATCH_BYTES, `seed ${seed}`).toBeGreaterThan(UNTRUSTED_BYTES);
-		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(UNTRUSTED_BYTES);
+		expect(flood.delivered * MAX_BATCH_BYTES, `seed ${seed}`).toBeGreaterThan(MAX_UNTRUSTED_BYTES);
+		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
 		victim!.down(true, false);
 		victim!.up();
 		network.run(60_000);
-		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(UNTRUSTED_BYTES);
-		const batches = network.daemons.map(({ ledger }) => network.daemons.map(({ key }) => ledger.batchesOf(key).length));
+		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
+		const batches = network.daemons.map(({ database }) => network.daemons.map(({ key }) => database.batchesOf(key).length));
 		for (const column of [0, 1, 2, 3]) {
 			const counts = batches.map((row) => row[column]!);
 			expect(Math.max(...counts) - Math.min(...counts), `seed ${seed}`).toBeLessThanOrEqual(1);
@@ -76,35 +76,37 @@ describe("a flood of new keys", () => {
 });
 
 describe("new keys that publish false results", () => {
-	const PACE = { seed, nodes: HONEST, from: 131_072, to: null, secondsPerTest: 4, spread: 2, isWatched: false } as const;
+	const SEARCH_OPTIONS = { seed, nodes: HONEST, from: 131_072, to: null, secondsPerTest: 4, spread: 2, checksInvariants: false } as const;
 	const MINUTE_MS = 60_000;
-	const primes = primesBetween(PACE.from, 300_000);
+	const primes = primesBetween(SEARCH_OPTIONS.from, 300_000);
 
 	/** How many exponents the honest nodes finish in the third and fourth minute, while new keys publish false results. */
-	function settled(records: ((key: number) => readonly WireRecord[]) | null): number {
-		const network = new SharedNetwork(PACE);
-		const known = (): number =>
+	function resolvedCount(records: ((key: number) => readonly WireRecord[]) | null): number {
+		const network = new SharedNetwork(SEARCH_OPTIONS);
+		const recordedCount = (): number =>
 			new Set(
-				network.daemons.flatMap(({ ledger, key }) => ledger.batchesOf(key).flatMap((batch) => batch.records.map(([exponent]) => exponent))),
+				network.daemons.flatMap(({ database, key }) =>
+					database.batchesOf(key).flatMap((batch) => batch.records.map(([exponent]) => exponent)),
+				),
 			).size;
 		network.start();
 		network.run(2 * MINUTE_MS);
-		const before = known();
+		const before = recordedCount();
 		const victims = network.daemons.map(({ port }) => port);
 		const flood = records === null ? null : new KeyFlood({ port: 6_000, victims, keys: 1_000, records }, network);
 		network.run(2 * MINUTE_MS);
 		if (flood !== null) expect(flood.delivered).toBeGreaterThan(900);
-		return known() - before;
+		return recordedCount() - before;
 	}
 
 	const recordsOf = (key: number, from: number, res64: string): WireRecord[] =>
 		Array.from({ length: 20 }, (_, index) => [primes[from + ((20 * key + index) % 5_000)]!, "L", res64, 1]);
 
-	it("hardly slow the search down", () => {
-		const undisturbed = settled(null);
+	it("slow the search down by less than a quarter", () => {
+		const undisturbed = resolvedCount(null);
 		const zero = "0".repeat(16);
-		expect(settled((key) => recordsOf(key, 1_000, zero)) / undisturbed, `primes, seed ${seed}`).toBeGreaterThan(0.75);
+		expect(resolvedCount((key) => recordsOf(key, 1_000, zero)) / undisturbed, `primes, seed ${seed}`).toBeGreaterThan(0.75);
 		const residue = (key: number): string => key.toString(16).toUpperCase().padStart(16, "A");
-		expect(settled((key) => recordsOf(key, 0, residue(key))) / undisturbed, `residues, seed ${seed}`).toBeGreaterThan(0.75);
+		expect(resolvedCount((key) => recordsOf(key, 0, residue(key))) / undisturbed, `residues, seed ${seed}`).toBeGreaterThan(0.75);
 	});
 });

@@ -1,4 +1,4 @@
-// A hostile peer that finds no primes, but signs each find that it receives with its own low id, again and again. It may also lease blocks.
+// A hostile peer that finds no primes, but claims each find that it receives under its own key and low id, again and again. It may also lease blocks.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -9,24 +9,24 @@ import { leaseText } from "../../src/search/payloads.ts";
 import { MIN_LEASE_SECONDS } from "../../src/search/limits.ts";
 
 /** If it leases the exponent, it claims the find this much later, when others know of the lease. */
-const LEASE_FIRST_MS = 200;
+const CLAIM_DELAY_MS = 200;
 
 /** The port has to be lower than those of honest nodes. */
-export interface ThiefOptions extends HostileOptions {
+export interface CreditThiefOptions extends HostileOptions {
 	/** The blocks that it leases without testing anything, given the finds that it has received; default: none. */
 	readonly blocks?: (finds: ReadonlySet<number>) => readonly number[];
 	/** The key that signs its claims; default: one without a journal. */
 	readonly key?: string;
 }
 
-export class Thief extends HostilePeer {
-	readonly #options: ThiefOptions;
+export class CreditThief extends HostilePeer {
+	readonly #options: CreditThiefOptions;
 	readonly key: string;
 	readonly #finds = new Set<number>();
 	/** How many claims it has made. */
 	claims = 0;
 
-	constructor(options: ThiefOptions, simulation: SimulationDependencies) {
+	constructor(options: CreditThiefOptions, simulation: SimulationDependencies) {
 		super(options, simulation);
 		this.#options = options;
 		this.key = options.key ?? keyOf(`thief ${options.port}`);
@@ -54,7 +54,7 @@ export class Thief extends HostilePeer {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
 			if (blocks.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
-			if (this.#finds.size > 0) this.simulation.clock.after(blocks.length > 0 ? LEASE_FIRST_MS : 0, () => this.#claim(link, largest));
+			if (this.#finds.size > 0) this.simulation.clock.after(blocks.length > 0 ? CLAIM_DELAY_MS : 0, () => this.#claim(link, largest));
 		}
 	}
 

@@ -1,5 +1,6 @@
+// Tests hostile peers that try to keep a node waiting forever: for the rest of its own journal, or for the end of a search.
 import { expect, it } from "vitest";
-import { Boaster } from "./boaster.ts";
+import { FalseAnnouncer } from "./false-announcer.ts";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { primesBetween } from "../search/primes.ts";
@@ -11,12 +12,12 @@ it("a node that lost its database continues its journal, even if a peer claims t
 	network.start();
 	network.run(60_000);
 	const [damaged, other] = network.daemons;
-	const boaster = new Boaster({ port: 6_000, keys: [damaged!.key], victims: [damaged!.port] }, network);
+	const announcer = new FalseAnnouncer({ port: 6_000, keys: [damaged!.key], victims: [damaged!.port] }, network);
 	damaged!.down(true);
-	damaged!.ledger.lose();
+	damaged!.database.lose();
 	damaged!.up();
-	boaster.begin();
-	const written = (): number => other!.ledger.batchesOf(damaged!.key).length;
+	announcer.begin();
+	const written = (): number => other!.database.batchesOf(damaged!.key).length;
 	const before = written();
 	network.run(240_000);
 	expect(written(), `seed ${seed}`).toBeGreaterThan(before);
@@ -24,7 +25,7 @@ it("a node that lost its database continues its journal, even if a peer claims t
 });
 
 it("a bounded search ends even if new keys keep claiming false primes", { tags: "long" }, () => {
-	const network = new SharedNetwork({ seed, nodes: 3, from: 131_072, to: 131_500, secondsPerTest: 4, isWatched: false });
+	const network = new SharedNetwork({ seed, nodes: 3, from: 131_072, to: 131_500, secondsPerTest: 4, checksInvariants: false });
 	const victims = network.daemons.map(({ port }) => port);
 	const primes = primesBetween(140_000, 300_000);
 	const records = (key: number) => [[primes[key]!, "L", "0".repeat(16), 1]] as const;

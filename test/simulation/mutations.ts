@@ -1,5 +1,5 @@
-// Faults that are put into the nodes to test whether the simulation finds them (mutation testing). A method is replaced, or a simulated part is told to
-// fail. None of these faults is in src. `npm run simulate -- --plant NAME --seeds 100` shows which seed finds a fault, and how to repeat it.
+// Mutation testing: deliberate bugs that are put into the nodes at run time, to test whether the simulation detects them. A mutation replaces a method, or
+// sets an option of the simulated daemon. `npm run simulate -- --plant NAME --seeds 100` shows which seed detects a mutation, and how to repeat that run.
 import type { AttackName } from "./attacks.ts";
 import type { SimulatedDaemonOptions } from "./simulated-daemon.ts";
 import { PenaltyScores } from "../../src/protocol/links/penalty-scores.ts";
@@ -12,27 +12,27 @@ import { Finders } from "../../src/search/shared/finders.ts";
 import { Leases } from "../../src/search/shared/leases.ts";
 import { ProofFetcher } from "../../src/search/shared/proof-fetcher.ts";
 
-/** Removes the fault again. */
-type Uproot = () => void;
+/** Undoes a mutation. */
+type Restore = () => void;
 
-interface Plant {
-	readonly plant?: () => Uproot;
+interface Mutation {
+	readonly install?: () => Restore;
 	/** Options of each node. */
 	readonly daemonOptions?: Partial<SimulatedDaemonOptions>;
-	/** The attack that finds the fault, if random failures do not. */
+	/** The attack that detects the mutation, if random faults do not. */
 	readonly attack?: AttackName;
 }
 
-const PLANTS = {
+const MUTATIONS = {
 	/** A forwarded message may be forwarded once too often. */
 	ttl: {
-		plant: () =>
+		install: () =>
 			replace(
 				BaseNode.prototype,
 				"handle",
 				(handle) =>
-					function (this: BaseNode, ...given) {
-						return handle.apply(this, given).map((output) => {
+					function (this: BaseNode, ...args) {
+						return handle.apply(this, args).map((output) => {
 							if (output.type !== "send" || output.message.msg_originator === output.message.msg_forwarder) return output;
 							return { ...output, message: { ...output.message, ttl: output.message.ttl + 1 } };
 						});
@@ -41,7 +41,7 @@ const PLANTS = {
 	},
 	/** The forwarder of a PRIME is credited instead of its originator. */
 	credit: {
-		plant: () =>
+		install: () =>
 			replace(
 				Primes.prototype,
 				"accept",
@@ -53,13 +53,13 @@ const PLANTS = {
 	},
 	/** A node claims each prime that its search proves, even if others had announced it. */
 	"finds-of-others": {
-		plant: () =>
+		install: () =>
 			replace(
 				Claims.prototype,
 				"decide",
-				(take) =>
-					function (this: Claims, ...decided) {
-						take.call(this, ...decided);
+				(decide) =>
+					function (this: Claims, ...args) {
+						decide.call(this, ...args);
 						return undefined;
 					},
 			),
@@ -67,38 +67,38 @@ const PLANTS = {
 	/** A suspended process runs its timers before it reads its sockets. */
 	"eviction-before-reading": { daemonOptions: { readsLate: true } },
 	/** Time for which the node itself was suspended counts as silence of its peers. */
-	"own-deafness": { plant: () => replace(Peers.prototype, "extendDeadline", () => () => {}) },
-	/** The forwarder of a false claim is penalized as much as its originator: after the quick check ... */
+	"own-deafness": { install: () => replace(Peers.prototype, "extendDeadline", () => () => {}) },
+	/** The forwarder of a false claim is penalized as much as its originator, when the quick check refutes the claim. */
 	"points-for-relays": {
-		plant: () =>
+		install: () =>
 			replace(
 				PenaltyScores.prototype,
 				"add",
 				(add) =>
-					function (this: PenaltyScores, now, culprit, code) {
-						return add.call(this, now, culprit, code === "relayed-false-claim" ? "false-claim" : code);
+					function (this: PenaltyScores, now, offender, code) {
+						return add.call(this, now, offender, code === "relayed-false-claim" ? "false-claim" : code);
 					},
 			),
 	},
-	/** ... or after a test. */
+	/** The same, when a test refutes the claim. */
 	"points-after-tests": {
-		plant: () =>
+		install: () =>
 			replace(
 				Claims.prototype,
 				"decide",
-				(take) =>
-					function (this: Claims, ...decided) {
-						const claim = take.call(this, ...decided);
+				(decide) =>
+					function (this: Claims, ...args) {
+						const claim = decide.call(this, ...args);
 						return claim && { ...claim, first: { ...claim.first, msg_originator: claim.first.msg_forwarder } };
 					},
 			),
 	},
 	/** A lease never ends. */
-	"endless-leases": { plant: () => replace(Leases.prototype, "expire", () => () => {}) },
+	"endless-leases": { install: () => replace(Leases.prototype, "expire", () => () => {}) },
 	/** Two keys with the same result are enough to reject a third. */
 	"votes-that-blame": {
 		attack: "two new keys contradict long tests",
-		plant: () =>
+		install: () =>
 			replace(
 				Knowledge.prototype,
 				"add",
@@ -112,7 +112,7 @@ const PLANTS = {
 	/** A node that has checked a proof does not serve it to others. */
 	"proofs-that-stay": {
 		attack: "a node leaves with the only copies of its proofs",
-		plant: () =>
+		install: () =>
 			replace(
 				ProofFetcher.prototype,
 				"finish",
@@ -125,44 +125,44 @@ const PLANTS = {
 	/** A key that delivers no results may hold as many blocks as any other. */
 	"leases-without-work": {
 		attack: "a key leases every block without working, with tests of 15 s",
-		plant: () => replace(Leases.prototype, "reserves", () => () => true),
+		install: () => replace(Leases.prototype, "reserves", () => () => true),
 	},
-	/** Leases are ignored when a prime is credited ... */
+	/** Leases are ignored when a prime is credited. */
 	"finds-for-the-taking": {
 		attack: "an attacker next to all nodes claims their finds",
-		plant: () => replace(Finders.prototype, "scoreOf", () => () => 0),
+		install: () => replace(Finders.prototype, "scoreOf", () => () => 0),
 	},
-	/** ... or the statements of other nodes about them are. */
+	/** The statements of witnesses about who held the lease are ignored when a prime is credited. */
 	"finds-unheard": {
 		attack: "several attackers mislead a new node",
-		plant: () => replace(Finders.prototype, "addStatement", () => () => {}),
+		install: () => replace(Finders.prototype, "addStatement", () => () => {}),
 	},
-} as const satisfies Readonly<Record<string, Plant>>;
+} as const satisfies Readonly<Record<string, Mutation>>;
 
-export type PlantName = keyof typeof PLANTS;
+export type MutationName = keyof typeof MUTATIONS;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the names of the object above
-export const PLANT_NAMES = Object.keys(PLANTS) as readonly PlantName[];
+export const MUTATION_NAMES = Object.keys(MUTATIONS) as readonly MutationName[];
 
-/** Calls `play` with the fault in place, and removes it afterwards. attack: the one that finds the fault, if random failures do not. */
-export function withPlant<Result>(
-	name: PlantName | undefined,
-	play: (daemonOptions: Partial<SimulatedDaemonOptions>, attack: AttackName | undefined) => Result,
+/** Calls `run` with the mutation in place, and undoes it afterwards. `run` gets the mutation's daemon options and attack. */
+export function withMutation<Result>(
+	name: MutationName | undefined,
+	run: (daemonOptions: Partial<SimulatedDaemonOptions>, attack: AttackName | undefined) => Result,
 ): Result {
-	const { plant, daemonOptions = {}, attack }: Plant = name === undefined ? {} : PLANTS[name];
-	const uproot = plant?.();
+	const { install, daemonOptions = {}, attack }: Mutation = name === undefined ? {} : MUTATIONS[name];
+	const restore = install?.();
 	try {
-		return play(daemonOptions, attack);
+		return run(daemonOptions, attack);
 	} finally {
-		uproot?.();
+		restore?.();
 	}
 }
 
-function replace<Part extends object, Method extends keyof Part>(
+function replace<Part extends object, GossipMethod extends keyof Part>(
 	prototype: Part,
-	method: Method,
-	make: (original: Part[Method]) => Part[Method],
-): Uproot {
+	method: GossipMethod,
+	make: (original: Part[GossipMethod]) => Part[GossipMethod],
+): Restore {
 	const original = prototype[method];
 	prototype[method] = make(original);
 	return () => void (prototype[method] = original);
