@@ -250,6 +250,7 @@ describe("nodes that search together", () => {
 				const honest = network.daemons.filter((daemon) => daemon !== broken);
 				network.untilSettled(900_000, honest);
 				network.run(10_000);
+				network.expectCorrectResults(honest);
 				for (const { core } of honest) {
 					expect(knownPrimes(core.shared!.evidence.knowledge, 20_000, 23_000)).toEqual([21_701]);
 				}
