@@ -1,3 +1,4 @@
+// The progress line that commands show on stderr while they compute.
 import { describe, expect, it, vi } from "vitest";
 import { progressLine } from "../../src/cli/progress.ts";
 import { duration } from "../../src/cli/terminal/format.ts";

@@ -29,42 +29,42 @@ describe("proofs on the command line", () => {
 		const file = join(dataDir, "some", "M4409.proof");
 		const test = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "4", "--proof", file);
 		expect(test.code).toBe(0);
-		expect(test.words).toContain("a proof of power 4: 9.13 KiB on disk during the test, checked in 1/16 of its time");
+		expect(test.stderr).toContain("a proof of power 4: 9.13 KiB on disk during the test, checked in 1/16 of its time");
 		const content = await readFile(file);
 		const md5 = createHash("md5").update(content).digest("hex");
 		const result: { readonly res64: string } = JSON.parse(test.out);
 		expect(result).toMatchObject({ status: "C", worktype: "PRP-3", proof: { version: 2, power: 4, hashsize: 64, md5 } });
 		const good = await gimpsNode("verify", file);
 		expect(good.code).toBe(0);
-		expect(good.words).toContain("the proof of power 4 for M4409 is valid: composite");
+		expect(good.stderr).toContain("the proof of power 4 for M4409 is valid: composite");
 		expect(JSON.parse(good.out)).toMatchObject({ status: "C", exponent: 4409, verified: true, res64: result.res64, proof: { md5 } });
 		content[content.length - 100] = (content.at(-100) ?? 0) ^ 4;
 		await writeFile(file, content);
 		const bad = await gimpsNode("verify", file);
 		expect(bad.code).toBe(1);
-		expect(bad.words).toContain("is invalid");
+		expect(bad.stderr).toContain("is invalid");
 		expect(JSON.parse(bad.out)).toMatchObject({ exponent: 4409, verified: false });
 		expect(JSON.parse(bad.out)).not.toHaveProperty("status");
 	});
 
 	it("the power depends on the exponent and the disk space, and with power 0 there is no proof", async () => {
-		const usual = await gimpsNode("test", "9689", "--type", "prp");
-		expect(JSON.parse(usual.out)).toMatchObject({ status: "P", proof: { power: 3 } });
-		expect((await gimpsNode("verify", join(dataDir, "proof", "M9689-3.proof"))).words).toContain("a probable prime");
+		const byDefault = await gimpsNode("test", "9689", "--type", "prp");
+		expect(JSON.parse(byDefault.out)).toMatchObject({ status: "P", proof: { power: 3 } });
+		expect((await gimpsNode("verify", join(dataDir, "proof", "M9689-3.proof"))).stderr).toContain("a probable prime");
 		const small = await gimpsNode("test", "9689", "--type", "prp", "--proof-disk", "0.00001");
-		expect(small.words).toContain("a proof of power 2 instead of 3, because only 10.5 KiB of disk space can be used");
+		expect(small.stderr).toContain("a proof of power 2 instead of 3, because only 10.5 KiB of disk space can be used");
 		expect(JSON.parse(small.out)).toMatchObject({ proof: { power: 2 } });
 		const none = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "0");
-		expect(none.words).toContain("M4409: no proof");
+		expect(none.stderr).toContain("M4409: no proof");
 		expect(JSON.parse(none.out)).not.toHaveProperty("proof");
 	});
 
 	it.skipIf(obstacle !== undefined)("the power depends on the disk of the data folder, also if the folder does not exist yet", async () => {
 		const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
 		try {
-			const [enter, ...args] = [...disk.program, process.execPath, CLI];
+			const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
 			const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
-			const { status, stderr } = spawnSync(enter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
+			const { status, stderr } = spawnSync(nsenter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
 			expect(stderr).toContain("a proof of power 8 instead of 9, because only 270 KiB of disk space can be used");
 			expect(status).toBe(0);
 		} finally {
@@ -83,13 +83,13 @@ describe("proofs on the command line", () => {
 
 	it("verify accepts a proof of mprime, and prints one line for a file that is not a proof", async () => {
 		const good = await gimpsNode("verify", F14, "--json");
-		expect([good.code, good.words]).toEqual([0, ""]);
+		expect([good.code, good.stderr]).toEqual([0, ""]);
 		expect(JSON.parse(good.out)).toMatchObject({ exponent: 16384, verified: true, "residue-type": 5, proof: { power: 5 } });
 		const path = join(dataDir, "strange.proof");
 		await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
 		const bad = await gimpsNode("verify", path);
 		expect([bad.code, bad.out]).toEqual([1, ""]);
-		expect(bad.words).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
+		expect(bad.stderr).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
 	});
 
 	it("certify prints the hash of the last residue", async () => {
@@ -101,7 +101,7 @@ describe("proofs on the command line", () => {
 		expect(JSON.parse(out)).toMatchObject({ exponent: 1279, worktype: "Cert", "sha3-hash": sha3, aid: "AB".repeat(16) });
 		const none = await gimpsNode("certify", "1279", "--squarings", "500", "--start", join(dataDir, "none"));
 		expect([none.code, none.out]).toEqual([1, ""]);
-		expect(none.words.trimEnd().split("\n")).toHaveLength(1);
+		expect(none.stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 
 	it.each([
@@ -112,9 +112,9 @@ describe("proofs on the command line", () => {
 		[["certify", "1279"], "give both --squarings and --start"],
 		[["certify", "1279", "--squarings", "0", "--start", "x"], "from 1 to"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
-		const { code, out, words } = await gimpsNode(...args);
+		const { code, out, stderr } = await gimpsNode(...args);
 		expect([code, out]).toEqual([2, ""]);
-		expect(words).toContain(line);
-		expect(words.trimEnd().split("\n")).toHaveLength(1);
+		expect(stderr).toContain(line);
+		expect(stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 });

@@ -13,26 +13,26 @@ const unexpected = (line: string): never => expect.unreachable(line);
 
 describe("gimps-node results", () => {
 	let folder = "";
-	let ledger: NodeDatabase;
+	let database: NodeDatabase;
 	let one: JournalMaker;
 	let other: JournalMaker;
 
 	beforeEach(async () => {
 		folder = bed.folder();
 		[one, other] = [new JournalMaker(), new JournalMaker()];
-		ledger = await openNodeDatabase({ folder: join(folder, "node-5001"), onReport: unexpected });
+		database = await openNodeDatabase({ folder: join(folder, "node-5001"), onReport: unexpected });
 		openIdentity({ folder: join(folder, "node-5001"), onReport: unexpected });
-		await ledger.write({ standing: { known: [one.key, other.key], wrong: [] } });
+		await database.write({ standing: { known: [one.key, other.key], wrong: [] } });
 	});
 	afterEach(async () => {
-		await ledger.close();
+		await database.close();
 		await bed.close();
 	});
 
 	const results = async (...args: readonly string[]): Promise<DaemonProcess> => {
-		const ran = bed.run(["results", ...args]);
-		await ran.ended;
-		return ran;
+		const command = bed.run(["results", ...args]);
+		await command.ended;
+		return command;
 	};
 	const linesOf = ({ stdout, stderr }: DaemonProcess): Record<string, unknown>[] => {
 		expect(stderr).toBe("");
@@ -54,7 +54,7 @@ describe("gimps-node results", () => {
 				[10_037, "F", "7654321", 2_000],
 			]),
 		];
-		await ledger.write({ batches });
+		await database.write({ batches });
 		const all = linesOf(await results("--data-dir", folder));
 		expect(all).toMatchObject([
 			{ status: "P", exponent: 9_689, worktype: "LL", res64: "0000000000000000", "shift-count": 5, key: one.key.slice(0, 8) },
@@ -74,8 +74,8 @@ describe("gimps-node results", () => {
 			"timestamp",
 		]);
 		expect(all[1]!["timestamp"]).toMatch(/^2027-\d\d-\d\d \d\d:\d\d:\d\d$/);
-		const itself = linesOf(await results("--data-dir", join(folder, "node-5001"), "--from", "10000", "--to", "10010"));
-		expect(itself.map(({ exponent }) => exponent)).toEqual([10_007, 10_009]);
+		const inRange = linesOf(await results("--data-dir", join(folder, "node-5001"), "--from", "10000", "--to", "10010"));
+		expect(inRange.map(({ exponent }) => exponent)).toEqual([10_007, 10_009]);
 	});
 
 	it("leaves out the results of untrusted keys, and says so in one line", async () => {
@@ -86,17 +86,17 @@ describe("gimps-node results", () => {
 				[10_007 + 2 * index, "F", "1234567"],
 			]),
 		);
-		const twice = [batches[3]!.batch, { ...batches[3]!.batch, time: 1 }] as const;
+		const forkedBatches = [batches[3]!.batch, { ...batches[3]!.batch, time: 1 }] as const;
 		const standing = { known: [one.key, forked.key], wrong: [rejected.key] };
-		await ledger.write({ batches, standing, forks: [{ key: forked.key, batches: twice }] });
-		const ran = await results("--data-dir", folder);
-		expect(ran.stdout.split("\n").slice(0, -1)).toEqual([
+		await database.write({ batches, standing, forks: [{ key: forked.key, batches: forkedBatches }] });
+		const command = await results("--data-dir", folder);
+		expect(command.stdout.split("\n").slice(0, -1)).toEqual([
 			expect.stringMatching(/"exponent":9689/),
 			expect.stringMatching(/"exponent":10007/),
 		]);
-		expect(ran.stdout).not.toContain('"key"');
-		expect(ran.stderr.trim().split("\n")).toHaveLength(1);
-		for (const reason of ["untrusted", "rejected", "forked"]) expect(ran.stderr).toContain(`2 of ${reason} keys (1)`);
+		expect(command.stdout).not.toContain('"key"');
+		expect(command.stderr.trim().split("\n")).toHaveLength(1);
+		for (const reason of ["untrusted", "rejected", "forked"]) expect(command.stderr).toContain(`2 of ${reason} keys (1)`);
 		expect(linesOf(await results("--data-dir", folder, "--all"))).toHaveLength(8);
 	});
 
@@ -107,7 +107,7 @@ describe("gimps-node results", () => {
 			seq: 1,
 			prev: "",
 			time: 1_800_000_000,
-			// Others found the second record's factors, from an imported list, and computed the third one's test, of which this node checked the proof.
+			// Only the first record is this node's own work. The second has factors from an imported list, and the third is a proof that it only verified.
 			records: [
 				[10_007, "L", "00000000000000AB", 0],
 				[10_037, "K", 10_039, "0 7 1 9"],
@@ -115,25 +115,25 @@ describe("gimps-node results", () => {
 			] as const,
 			sig: "-".repeat(86),
 		};
-		await ledger.write({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
+		await database.write({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
 	});
 
 	it("prints one line that explains why there are no results", async () => {
-		await ledger.write({ batches: [one.batch([[10_007, "F", "1234567"]])] });
-		const ran = await results("--data-dir", folder, "--to", "3000");
-		expect(ran).toMatchObject({ stdout: "", stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/) });
-		expect((await ran.ended).code).toBe(0);
+		await database.write({ batches: [one.batch([[10_007, "F", "1234567"]])] });
+		const command = await results("--data-dir", folder, "--to", "3000");
+		expect(command).toMatchObject({ stdout: "", stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/) });
+		expect((await command.ended).code).toBe(0);
 	});
 
 	it("ends silently if the reader of its output has gone", async () => {
-		await ledger.write({ batches: one.batches(200, 100) });
-		const ran = bed.run(["results", "--data-dir", folder]);
-		ran.child.stdout!.destroy();
-		expect(await ran.ended).toEqual({ code: 0, signal: null });
-		expect(ran.stderr).toBe("");
+		await database.write({ batches: one.batches(200, 100) });
+		const command = bed.run(["results", "--data-dir", folder]);
+		command.child.stdout!.destroy();
+		expect(await command.ended).toEqual({ code: 0, signal: null });
+		expect(command.stderr).toBe("");
 	});
 
 	it("prints one line if there is no database or if it is damaged, and creates nothing", async () => {
@@ -146,7 +146,7 @@ describe("gimps-node results", () => {
 		rmSync(join(folder, "node-5001", "identity.pem"));
 		const keyless = await results("--data-dir", folder, "--mine");
 		expect(keyless.stderr).toMatch(/^gimps-node: cannot use the key: [^\n]*\n$/);
-		await ledger.close();
+		await database.close();
 		writeFileSync(
 			join(folder, "node-5001", "ledger.sqlite"),
 			"not a database, but a text that is long enough to be read as one".repeat(20),

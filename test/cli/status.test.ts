@@ -1,3 +1,4 @@
+// The command status, against fake nodes.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -22,10 +23,10 @@ const test = {
 
 /** Returns the lines of `gimps-node status` for nodes that report these states. columns: the width of the terminal, if it is one. */
 async function status(states: readonly unknown[], columns?: number): Promise<string[]> {
-	const pages = new Map<string | undefined, unknown>([["/nodes", states.map((_, id) => ({ id, url: "" }))]]);
-	for (const [id, state] of states.entries()) pages.set(`/${id}/state`, state);
+	const responses = new Map<string | undefined, unknown>([["/nodes", states.map((_, id) => ({ id, url: "" }))]]);
+	for (const [id, state] of states.entries()) responses.set(`/${id}/state`, state);
 	const server = createServer(({ url }, response) => {
-		response.writeHead(pages.has(url) ? 200 : 404).end(JSON.stringify(pages.get(url)));
+		response.writeHead(responses.has(url) ? 200 : 404).end(JSON.stringify(responses.get(url)));
 	}).listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const { out } = await runGimpsNode(["status", String((server.address() as AddressInfo).port)], { dataDir: tmpdir(), columns });
@@ -74,8 +75,8 @@ it("columns stay aligned below names with wide characters", async () => {
 	expect(wide!.indexOf("awake") + "素数".length).toBe(narrow!.indexOf("awake"));
 });
 
-// States as older versions report them: 2fa68cd had no shared search, and the original exercise has only seven fields.
-const OLDER = {
+// States as older versions report them: commit 2fa68cd had no shared search, and a node of the base protocol has only seven fields.
+const OLDER_STATES = {
 	"2fa68cd": {
 		name: "Lehmer",
 		id: 5_001,
@@ -93,14 +94,14 @@ const OLDER = {
 			tests_done: 3,
 		},
 	},
-	"the exercise": { name: "node", port: 5_001, peers: {}, biggest_prime: 17, biggest_prime_sender: 5_002, msg_id: 7, awake: false },
+	"base protocol": { name: "node", port: 5_001, peers: {}, biggest_prime: 17, biggest_prime_sender: 5_002, msg_id: 7, awake: false },
 } as const;
 
 it("values that an older node or another program does not report are shown as unknown", async () => {
-	const [, row, ...rest] = await status([OLDER["2fa68cd"]]);
+	const [, row, ...rest] = await status([OLDER_STATES["2fa68cd"]]);
 	expect(row).toMatch(/^5001 +Lehmer +awake +M4423 +\? +M9689 +10 % +1 s +\? +\? +1 +\?$/);
 	expect(rest).toEqual(["links", "         5002: tcp", ""]);
-	const lines = await status(Object.values(OLDER));
+	const lines = await status(Object.values(OLDER_STATES));
 	expect(lines[2]).toMatch(/^5001 +node +asleep +M17 +\? +\? +\? +\? +0 +\?$/);
 	expect(lines.join("\n")).not.toMatch(/undefined|NaN|null/);
 });

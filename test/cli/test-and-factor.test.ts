@@ -18,10 +18,10 @@ describe("the commands test and factor", () => {
 	afterAll(() => rm(dataDir, { recursive: true }));
 
 	it("prints a prime as a GIMPS JSON line", async () => {
-		const { code, out, words } = await gimpsNode(["test", "4423"]);
+		const { code, out, stderr } = await gimpsNode(["test", "4423"]);
 		expect(code).toBe(0);
 		expect(JSON.parse(out)).toMatchObject({ status: "P", exponent: 4423, worktype: "LL", res64: "0000000000000000" });
-		expect(words).toContain("M4423 is prime, confirmed by a second run");
+		expect(stderr).toContain("M4423 is prime, confirmed by a second run");
 	});
 
 	it("prints both residues of a composite number after a PRP test", async () => {
@@ -34,18 +34,18 @@ describe("the commands test and factor", () => {
 	});
 
 	it("prints an interim residue without a result", async () => {
-		const { out, words } = await gimpsNode(["test", "22679", "--iterations", "100", "--json"]);
+		const { out, stderr } = await gimpsNode(["test", "22679", "--iterations", "100", "--json"]);
 		expect(JSON.parse(out)).toMatchObject({ exponent: 22679, iterations: 100, res64: "27F79B322B31FDA9" });
 		expect(JSON.parse(out)).not.toHaveProperty("status");
-		expect(words).toBe("");
+		expect(stderr).toBe("");
 	});
 
 	it.each([
 		["no", /^M61 is prime/],
 		["True", /^$/],
-	])("understands --json=%s", async (answer, says) => {
-		const { code, words } = await gimpsNode(["test", "61", `--json=${answer}`]);
-		expect([code, words]).toEqual([0, expect.stringMatching(says)]);
+	])("understands --json=%s", async (answer, expected) => {
+		const { code, stderr } = await gimpsNode(["test", "61", `--json=${answer}`]);
+		expect([code, stderr]).toEqual([0, expect.stringMatching(expected)]);
 	});
 
 	it.each([
@@ -57,21 +57,21 @@ describe("the commands test and factor", () => {
 		[["factor", "1009", "--b1", "1"], "from 2 to 100000000"],
 		[["factor", "1009", "--b1", "100", "--bits", "20"], "give only one of them"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
-		const { code, out, words } = await gimpsNode(args);
+		const { code, out, stderr } = await gimpsNode(args);
 		expect([code, out]).toEqual([2, ""]);
-		expect(words).toContain(line);
-		expect(words.trimEnd().split("\n")).toHaveLength(1);
+		expect(stderr).toContain(line);
+		expect(stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 
 	it("saves a test when interrupted, exits with 130, and continues with the same command", async () => {
 		const exponent = "1257787";
 		const first = await gimpsNode(["test", exponent], /iteration \d/);
 		expect([first.code, first.out]).toEqual([130, ""]);
-		expect(first.words).toContain("the same command continues");
+		expect(first.stderr).toContain("the same command continues");
 		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
-		const reached = Number(/iteration (\d+)/.exec(first.words)?.[1]);
+		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(["test", exponent], /iteration \d/);
-		expect(Number(/iteration (\d+)/.exec(second.words)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
 	it("finds a factor, or prints that there is none", async () => {
@@ -79,13 +79,13 @@ describe("the commands test and factor", () => {
 		expect(found.code).toBe(0);
 		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 60000359, worktype: "TF", factors: ["120000719"] });
 		const skipped = await gimpsNode(["factor", "7"]);
-		expect(skipped.words).toBe("M7: not searched for factors, because a test is faster; use --bits to search anyway\n");
-		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).words).toContain("M1000003 has no factor below 2^30\n");
+		expect(skipped.stderr).toBe("M7: not searched for factors, because a test is faster; use --bits to search anyway\n");
+		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).stderr).toContain("M1000003 has no factor below 2^30\n");
 		// All factors are larger than 2p.
-		expect((await gimpsNode(["factor", "1000003", "--bits", "10"])).words).toBe("M1000003 has no factor below 2^20\n");
+		expect((await gimpsNode(["factor", "1000003", "--bits", "10"])).stderr).toBe("M1000003 has no factor below 2^20\n");
 		const none = await gimpsNode(["--json", "factor", "13", "--bits", "20"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 13, rangecomplete: true });
-		expect(none.words).toBe("");
+		expect(none.stderr).toBe("");
 	});
 
 	it("looks for factors of numbers that are too large for a test", async () => {
@@ -93,14 +93,14 @@ describe("the commands test and factor", () => {
 		expect(found.code).toBe(0);
 		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 2147483629, worktype: "TF", factors: ["2692944470767"] });
 		const none = await gimpsNode(["factor", "1000000007", "--bits", "50"]);
-		expect(none.words).toContain("M1000000007 has no factor below 2^50\n");
-		for (const work of [
+		expect(none.stderr).toContain("M1000000007 has no factor below 2^50\n");
+		for (const args of [
 			["factor", "1000000007", "--b1", "1000"],
 			["test", "300000007"],
 			["test", "1000000007", "--type", "prp"],
 		]) {
-			const refused = await gimpsNode(work);
-			expect([refused.code, refused.words]).toEqual([2, expect.stringMatching(/^gimps-node: .* exponents up to 280000000; .*\n$/)]);
+			const refused = await gimpsNode(args);
+			expect([refused.code, refused.stderr]).toEqual([2, expect.stringMatching(/^gimps-node: .* exponents up to 280000000; .*\n$/)]);
 		}
 	});
 
@@ -108,14 +108,14 @@ describe("the commands test and factor", () => {
 		const found = await gimpsNode(["factor", "67", "--b1", "2677"]);
 		expect(found.code).toBe(0);
 		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 67, worktype: "P-1", b1: 2677, factors: ["193707721"] });
-		expect(found.words).toContain("finds the factor 193707721");
+		expect(found.stderr).toContain("finds the factor 193707721");
 		const none = await gimpsNode(["factor", "86243", "--b1", "200", "--json"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 86243, worktype: "P-1", b1: 200 });
-		expect(none.words).toBe("");
+		expect(none.stderr).toBe("");
 		const both = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "2677"]);
 		expect(JSON.parse(both.out)).toMatchObject({ status: "F", b1: 30, b2: 2677, factors: ["193707721"] });
 		const wrong = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "20"]);
-		expect([wrong.code, wrong.words]).toEqual([2, expect.stringContaining("B2 must be above B1")]);
+		expect([wrong.code, wrong.stderr]).toEqual([2, expect.stringContaining("B2 must be above B1")]);
 	});
 
 	it("saves P-1 when interrupted, exits with 130, and continues with the same command", async () => {
@@ -123,19 +123,19 @@ describe("the commands test and factor", () => {
 		const first = await gimpsNode(args, /iteration \d/);
 		expect([first.code, first.out]).toEqual([130, ""]);
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-60000.save");
-		const reached = Number(/iteration (\d+)/.exec(first.words)?.[1]);
+		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
-		expect(Number(/iteration (\d+)/.exec(second.words)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
-	it("does the same in the second stage of P-1", async () => {
+	it("saves stage 2 of P-1 when interrupted, and continues it", async () => {
 		const args = ["factor", "1257787", "--b1", "100", "--b2", "3000000", "--memory", "64"];
 		const first = await gimpsNode(args, /P-1 stage 2.*iteration [1-9]/);
 		expect([first.code, first.out]).toEqual([130, ""]);
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-100-3000000.save");
-		const reached = Number(/.*iteration (\d+)/s.exec(first.words)?.[1]);
+		const reached = Number(/.*iteration (\d+)/s.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
-		expect(second.words).toContain("stage 2");
-		expect(Number(/iteration (\d+)/.exec(second.words)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(second.stderr).toContain("stage 2");
+		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 });

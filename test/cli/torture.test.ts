@@ -5,16 +5,16 @@ import { TortureTotals } from "../../src/cli/torture.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
 it("torture prints what it has tested, and that there was no error", async () => {
-	const { code, out, words } = await runGimpsNode(["torture", "--minutes", "0.02", "--workers", "2", "--json"], { dataDir: tmpdir() });
+	const { code, out, stderr } = await runGimpsNode(["torture", "--minutes", "0.02", "--workers", "2", "--json"], { dataDir: tmpdir() });
 	expect(code).toBe(0);
-	expect(words).toContain("no error in");
-	interface Covered {
+	expect(stderr).toContain("no error in");
+	interface Report {
 		readonly errors: number;
 		readonly kernels: readonly { readonly lengths: readonly number[]; readonly squarings: number; readonly roundOff: number }[];
 	}
-	const { errors, kernels }: Covered = JSON.parse(out);
+	const { errors, kernels }: Report = JSON.parse(out);
 	expect(errors).toBe(0);
-	// Each worker completes its present row.
+	// Each of the two workers completes at least one transform length, however short the time is.
 	expect(kernels.flatMap(({ lengths }) => lengths).length).toBeGreaterThanOrEqual(2);
 	for (const { squarings, roundOff } of kernels) {
 		expect(squarings).toBeGreaterThan(0);
@@ -24,8 +24,8 @@ it("torture prints what it has tested, and that there was no error", async () =>
 });
 
 it("torture refuses an invalid time", async () => {
-	const { code, words } = await runGimpsNode(["torture", "--minutes", "long"], { dataDir: tmpdir() });
-	expect([code, words]).toEqual([2, expect.stringContaining("a number of minutes")]);
+	const { code, stderr } = await runGimpsNode(["torture", "--minutes", "long"], { dataDir: tmpdir() });
+	expect([code, stderr]).toEqual([2, expect.stringContaining("a number of minutes")]);
 });
 
 it("torture adds up the results of a long run on many cores", () => {

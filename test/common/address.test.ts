@@ -1,3 +1,4 @@
+// Parsing and formatting addresses, and which hosts a node may dial when a peer names them.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatAddress, isLoopback, isAllowedFrom, networkOf, parseAddress, parseHost, sourceOf } from "../../src/common/address.ts";
@@ -55,7 +56,7 @@ describe("parseAddress and formatAddress", () => {
 		expect(parseAddress(text)).toBeUndefined();
 	});
 
-	it("never throw, and a written address is parsed as the same address", async () => {
+	it("never throw, and round-trip every valid address", async () => {
 		await fc.assert(
 			fc.property(
 				fc.oneof(
@@ -92,7 +93,7 @@ describe("the host of an address", () => {
 		expect(parseHost(host)).toBe(host);
 	});
 
-	it.each(["", "a b", "[node1]", "[::1", "::1]", ":", "1:2", "::ffff:1.2.3.4.5", "%eth0", "a:b"])("%j is none", (text) => {
+	it.each(["", "a b", "[node1]", "[::1", "::1]", ":", "1:2", "::ffff:1.2.3.4.5", "%eth0", "a:b"])("%j is not a host", (text) => {
 		expect(parseHost(text)).toBeUndefined();
 	});
 
@@ -120,7 +121,7 @@ describe("the host of an address", () => {
 	});
 
 	it.each(["10.0.0.1", "128.0.0.1", "127::1", "node1", "ff02.example", "fe80.example", "2001:db8::1", "notlocalhost"])(
-		"%s is elsewhere",
+		"%s is another machine",
 		(text) => {
 			const host = parseHost(text)!;
 			expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([false, true]);

@@ -16,14 +16,14 @@ test("docs/PROTOCOL.md has the points of each violation", () => {
 	expect(Object.fromEntries(documented)).toEqual(HOST_PENALTIES);
 });
 
-test("docs/SEARCH.md has everything for which a key loses its trust", () => {
+test("docs/SEARCH.md lists every violation for which a key is rejected", () => {
 	const documented = rows("SEARCH.md").flatMap(([, code = ""]) => code.replaceAll("`", ""));
-	// The type requires all of them.
-	const faults: Readonly<Record<KeyFault, true>> = {
+	// The type makes the compiler check that this list is complete.
+	const violations: Readonly<Record<KeyFault, true>> = {
 		"false-factor": true,
 		"false-residue": true,
 		"false-proof": true,
 		"two-histories": true,
 	};
-	expect(documented).toEqual(expect.arrayContaining(Object.keys(faults)));
+	expect(documented).toEqual(expect.arrayContaining(Object.keys(violations)));
 });

@@ -59,7 +59,7 @@ test("each option has an environment variable", () => {
 	}
 });
 
-test("the home folder and quotes are recognised in paths that no shell has read", () => {
+test("the home folder and quotes are recognised in paths that no shell has expanded", () => {
 	const home = homedir();
 	const read = (path: string): readonly unknown[] => [
 		readConfig(NODE_OPTIONS, { "data-dir": path }, {})["data-dir"],
@@ -108,8 +108,8 @@ test.each([
 	[{ "ping-every": "0" }, '--ping-every: must be a number of seconds from 0.05 to 86400, not "0"'],
 	[{ "log-level": "loud" }, '--log-level: must be one of trace, debug, info, warn, error, silent, not "loud"'],
 	[{ host: "a b" }, '--host: must be a host name or an IP address, not "a b"'],
-])("%j is refused with a description of valid values", (given, message) => {
-	expect(() => readConfig(NODE_OPTIONS, given, {})).toThrow(new UsageError(message));
+])("%j is refused with a description of valid values", (args, message) => {
+	expect(() => readConfig(NODE_OPTIONS, args, {})).toThrow(new UsageError(message));
 });
 
 test("every word for no switches a yes-or-no option off, on the command line, in the environment and in the file", () => {
@@ -161,8 +161,8 @@ test.each([
 	[{ "max-queue-kib": "64" }, /--max-queue-kib.*--max-line-kib/],
 	[{ "max-line-kib": "1024" }, /--max-queue-kib.*--max-line-kib/],
 	[{ http: "5001" }, /--http and --port/],
-])("a node with %j is refused, because it could not work", (given, says) => {
-	expect(() => checkNode(readConfig(NODE_OPTIONS, given, {}))).toThrow(says);
+])("a node with %j is refused, because it could not work", (args, message) => {
+	expect(() => checkNode(readConfig(NODE_OPTIONS, args, {}))).toThrow(message);
 });
 
 test.each([
@@ -170,16 +170,16 @@ test.each([
 	[{ nodes: "10", "base-port": "8071" }, /--http is 8080.*8071 to 8080/],
 	[{ nodes: "64", searchers: "4", "base-port": "65472" }, /--base-port 65472 leaves too few ports/],
 	[{ "ping-every": "20" }, /--stale-after/],
-])("a cluster with %j is refused, because it could not work", (given, says) => {
-	expect(() => checkCluster(readConfig(CLUSTER_OPTIONS, given, {}))).toThrow(says);
+])("a cluster with %j is refused, because it could not work", (args, message) => {
+	expect(() => checkCluster(readConfig(CLUSTER_OPTIONS, args, {}))).toThrow(message);
 });
 
 test("neither a node nor a cluster of a private network can have visitors", () => {
 	const key = join(folder, "club.key");
 	writeFileSync(key, `${formatNetworkKey(Buffer.alloc(32, 7))}\n`);
-	const given = { visitors: "8090", "network-key": key };
-	expect(() => checkNode(readConfig(NODE_OPTIONS, given, {}))).toThrow(/--visitors.*--network-key/);
-	expect(() => checkCluster(readConfig(CLUSTER_OPTIONS, given, {}))).toThrow(/--visitors.*--network-key/);
+	const args = { visitors: "8090", "network-key": key };
+	expect(() => checkNode(readConfig(NODE_OPTIONS, args, {}))).toThrow(/--visitors.*--network-key/);
+	expect(() => checkCluster(readConfig(CLUSTER_OPTIONS, args, {}))).toThrow(/--visitors.*--network-key/);
 });
 
 test("the defaults are valid together", () => {
@@ -216,14 +216,14 @@ test("the variables of a service called gimps-node are ignored", () => {
 });
 
 test.each([
-	["a byte-order mark", (text: string) => Buffer.from(`\uFEFF${text}`)],
+	["UTF-8 with a byte-order mark", (text: string) => Buffer.from(`\uFEFF${text}`)],
 	["UTF-16", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le")],
-	["UTF-16 without a mark", (text: string) => Buffer.from(text, "utf16le")],
-	["UTF-16, big end first", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
+	["UTF-16 without a byte-order mark", (text: string) => Buffer.from(text, "utf16le")],
+	["big-endian UTF-16", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
 	["Windows-1252", (text: string) => Buffer.from(text, "latin1")],
-] as const)("a config file and a network key can be saved as %s, with the line ends of Windows", (_, encoded) => {
+] as const)("a config file and a network key can be saved as %s, with Windows line ends", (_, encode) => {
 	const save = (name: string, text: string): string => {
-		writeFileSync(join(folder, name), encoded(text.replaceAll("\n", "\r\n")));
+		writeFileSync(join(folder, name), encode(text.replaceAll("\n", "\r\n")));
 		return join(folder, name);
 	};
 	const config = save("saved.json", '{\n"port": 7003,\n"name": "M\u00fcller"\n}\n');

@@ -1,3 +1,4 @@
+// Parsing and formatting the lines of worktodo.txt, in the forms that the programs of GIMPS use.
 import { describe, expect, it } from "vitest";
 import { type Assignment, formatLine, parseLine, Refusal, serverId, type TestAssignment, Unsupported } from "../../src/gimps/assignment.ts";
 import { keyOf, matchingIndexes } from "../../src/gimps/worktodo.ts";
@@ -10,12 +11,12 @@ function read(line: string): Assignment {
 	return parsed;
 }
 
-function refusal(line: string): { readonly reason?: string; readonly isForOthers?: boolean } {
+function refusal(line: string): { readonly reason?: string; readonly isUnsupported?: boolean } {
 	const parsed = parseLine(line);
-	return parsed instanceof Refusal ? { reason: parsed.message, isForOthers: parsed instanceof Unsupported } : {};
+	return parsed instanceof Refusal ? { reason: parsed.message, isUnsupported: parsed instanceof Unsupported } : {};
 }
 
-/** Assignments for LL tests, PRP tests, trial factoring, P-1 and certificates, as read() returns them. */
+/** The fields that identify an LL test and a PRP test in an assignment. */
 const LL = { type: "test", kind: "LL" };
 const PRP = { type: "test", kind: "PRP" };
 
@@ -81,7 +82,7 @@ describe("a line of a work file", () => {
 
 	it("can be in upper or lower case, have Windows line ends or trailing commas and spaces, or be copied from a web page", () => {
 		const plain = read(`PRP=${AID},1,2,86243,-1,64,1`);
-		for (const odd of [
+		for (const variant of [
 			`PRP=${AID},1,2,86243,-1,64,1\r`,
 			`prp=${AID}, 1, 2, 86243 ,-1,64,1,,\r`,
 			`pRp =${AID},1,2,86243,-1,64,1  `,
@@ -89,7 +90,7 @@ describe("a line of a work file", () => {
 			`PRP=${AID},1,2,86243,\u22121,64,1`,
 			`PRP\u00A0=\t${AID},1,2,86243,\u20131,64,1\u00A0`,
 		])
-			expect(read(odd)).toEqual(plain);
+			expect(read(variant)).toEqual(plain);
 	});
 
 	it.each(["", "  ", "; a word", "# 5", "[Worker #1]", "// Test=61", ";;MOVED;;[Worker #5]", "\r", "12=3", "  2026: my lines"])(
@@ -151,10 +152,10 @@ describe("a line of a work file", () => {
 		["Pminus1=1,2,86243,-1,10000,many", "B2 is not a number"],
 		["Pminus1=1,2,86243,-1,7,1000", "at least 11"],
 		['Pminus1=1,2,86243,-1,1000,0,70,"7"', "known factors"],
-	])("%s is not changed, and the reason is given", (line, reason) => expect(refusal(line).reason).toContain(reason));
+	])("%s is refused with a reason", (line, reason) => expect(refusal(line).reason).toContain(reason));
 
 	it("with an unsupported kind of work is distinguished from one with an error", () => {
-		const forOthers = [
+		const unsupported = [
 			"ECM2=N/A,1,2,86243,-1,50000,5000000,3",
 			"Pplus1=1,2,86243,-1,50000,5000000,1",
 			"Tset=86243",
@@ -165,9 +166,9 @@ describe("a line of a work file", () => {
 			"PRP=3,2,86243,1",
 			"PRP=1,2,86243,-1,70,0,2,1",
 		];
-		const faulty = ["Test=86244", "Test=999999999989", "Test=86243,x,0", `Test=${AID.slice(1)},86243`, "Pminus1=1,2,86243,-1,7,1000"];
-		expect(forOthers.filter((line) => refusal(line).isForOthers !== true)).toEqual([]);
-		expect(faulty.filter((line) => refusal(line).isForOthers !== false)).toEqual([]);
+		const invalid = ["Test=86244", "Test=999999999989", "Test=86243,x,0", `Test=${AID.slice(1)},86243`, "Pminus1=1,2,86243,-1,7,1000"];
+		expect(unsupported.filter((line) => refusal(line).isUnsupported !== true)).toEqual([]);
+		expect(invalid.filter((line) => refusal(line).isUnsupported !== false)).toEqual([]);
 	});
 
 	it("can be written again with its progress, and is still the same work", () => {

@@ -47,7 +47,7 @@ describe("the lock of a file", () => {
 				[900, `delete it if no program is using ${path()}`],
 			] as const) {
 				vi.advanceTimersByTime(seconds * 1_000);
-				await until("it says so", () => logged.at(-1)?.includes(line));
+				await until("the wait is reported", () => logged.at(-1)?.includes(line));
 			}
 			expect(await readdir(folder)).toEqual(["worktodo.txt.lck"]);
 			await rm(lock());

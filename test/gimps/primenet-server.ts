@@ -1,4 +1,4 @@
-// Simulates GIMPS's server for AutoPrimeNet, on a port of this machine: hands out the given work, and records all requests.
+// A fake of PrimeNet, GIMPS's server, for AutoPrimeNet to talk to on this machine. It hands out the given work, and records all requests.
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -7,7 +7,10 @@ type Fields = Readonly<Record<string, string | number>>;
 
 export interface FakeServer {
 	readonly url: string;
-	/** The parameters of all requests in order. Parameter t is the kind of request. */
+	/**
+	 * The parameters of all requests in order. Parameter t is the kind: uc (update computer), po (program options), ga (get assignment),
+	 * ra (register assignment), ap (progress), ar (result) or au (unreserve).
+	 */
 	readonly calls: readonly Record<string, string>[];
 	/** Uploaded proofs by their MD5. */
 	readonly proofs: ReadonlyMap<string, Buffer>;
@@ -27,7 +30,7 @@ export interface FakeServerOptions {
 export async function startFakeServer({ work, certificates, startValue, fault = () => undefined }: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
 	const proofs = new Map<string, Buffer>();
-	const parts = new Map<string, Buffer>();
+	const uploads = new Map<string, Buffer>();
 
 	const answer = (call: Record<string, string>): Fields | number => {
 		switch (call["t"]) {
@@ -46,15 +49,15 @@ export async function startFakeServer({ work, certificates, startValue, fault = 
 	const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
 		const url = new URL(request.url ?? "", "http://here");
 		const call = Object.fromEntries(url.searchParams);
-		const pieces: Buffer[] = [];
-		for await (const piece of request) pieces.push(piece as Buffer);
-		const body = Buffer.concat(pieces);
+		const chunks: Buffer[] = [];
+		for await (const chunk of request) chunks.push(chunk as Buffer);
+		const body = Buffer.concat(chunks);
 		if (url.pathname === "/proof_get_data/") {
 			const value = startValue(call["aid"] ?? "");
 			return void response.end(Buffer.concat([Buffer.from(createHash("md5").update(value).digest("hex")), value]));
 		}
 		if (url.pathname === "/proof_upload/" && request.method === "GET") {
-			parts.set(call["FileMD5"] ?? "", Buffer.alloc(Number(call["FileSize"])));
+			uploads.set(call["FileMD5"] ?? "", Buffer.alloc(Number(call["FileSize"])));
 			const need = { 0: Number(call["FileSize"]) - 1 };
 			return void response.end(JSON.stringify({ URLToUse: `http://${request.headers.host}/proof_upload/`, need }));
 		}
@@ -62,18 +65,18 @@ export async function startFakeServer({ work, certificates, startValue, fault = 
 			const [name, size] = [call["FileMD5"] ?? "", Number(call["DataSize"])];
 			// The form has one part, whose content begins after its headers.
 			const start = body.indexOf("\r\n\r\n") + 4;
-			const file = parts.get(name) ?? Buffer.alloc(0);
+			const file = uploads.get(name) ?? Buffer.alloc(0);
 			body.copy(file, Number(call["DataOffset"]), start, start + size);
-			const isWhole = createHash("md5").update(file).digest("hex") === name;
-			if (isWhole) proofs.set(name, file);
-			return void response.end(JSON.stringify(isWhole ? { FileUploaded: true } : { error_status: 400 }));
+			const isComplete = createHash("md5").update(file).digest("hex") === name;
+			if (isComplete) proofs.set(name, file);
+			return void response.end(JSON.stringify(isComplete ? { FileUploaded: true } : { error_status: 400 }));
 		}
 		if (url.pathname !== "/v5server/") return void response.writeHead(404).end();
-		const wrong = fault(call);
-		calls.push({ ...call, ...(wrong === undefined ? {} : { fault: String(wrong) }) });
-		if (wrong === "lost") return void request.socket.destroy();
-		const found = wrong ?? answer(call);
-		const [code, fields] = typeof found === "number" ? [found, {}] : [0, found];
+		const injected = fault(call);
+		calls.push({ ...call, ...(injected === undefined ? {} : { fault: String(injected) }) });
+		if (injected === "lost") return void request.socket.destroy();
+		const reply = injected ?? answer(call);
+		const [code, fields] = typeof reply === "number" ? [reply, {}] : [0, reply];
 		const lines = [
 			`pnErrorResult=${code}`,
 			`pnErrorDetail=${code > 0 ? "as it was asked for" : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,

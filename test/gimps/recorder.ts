@@ -1,5 +1,5 @@
-// Records an invented result for each assignment in a folder, as fast as possible, until none is left or it is killed.
-// For every third test it first replaces the line by one with more progress.
+// Records a fake result for each assignment in a folder, as fast as possible, until none is left or it is killed.
+// A test that has had no trial factoring gets two results, and the first only updates its line. work-folder.test.ts runs this as a child process.
 import { join } from "node:path";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 
@@ -11,12 +11,12 @@ for (;;) {
 	const [next] = (await work.read()).assignments;
 	if (next === undefined) break;
 	const { type, exponent } = next;
-	const isFirst = type === "test" && next.tfBits === 0;
+	const needsFactoring = type === "test" && next.tfBits === 0;
 	await work.record(
 		next,
-		{ exponent, part: isFirst ? "factors" : "whole" },
+		{ exponent, part: needsFactoring ? "factors" : "whole" },
 		{
-			factoringDone: isFirst ? { tfBits: 9, testsSaved: next.testsSaved } : undefined,
+			factoringDone: needsFactoring ? { tfBits: 9, testsSaved: next.testsSaved } : undefined,
 		},
 	);
 }

@@ -1,3 +1,4 @@
+// The JSON result lines that GIMPS's server accepts.
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import type { ResidueResult } from "../../src/engine/engine.ts";
@@ -66,9 +67,9 @@ describe("a result line", () => {
 		const checksum = (text: string): string => crc32(text).toString(16).toUpperCase().padStart(8, "0");
 		// The fields and the checksum of a line that another program wrote.
 		expect(checksum("9147253;TF;;;62;63;1;;;mersenne_tf;1.4;;;Windows;x86_64;2026-10-03 22:49:17")).toBe("D3C07086");
-		const tried = { exponent: 67, method: "TF", from: 20, bits: 28, seconds: 1 } as const;
+		const trial = { exponent: 67, method: "TF", from: 20, bits: 28, seconds: 1 } as const;
 		for (const factor of [null, "193707721"]) {
-			const line = gimpsFactorResult({ ...tried, factor }, OPTIONS);
+			const line = gimpsFactorResult({ ...trial, factor }, OPTIONS);
 			const { os, architecture } = line["os"] as Readonly<Record<string, string>>;
 			const fields = `67;TF;${factor ?? ""};;20;28;${factor === null ? 1 : 0};;;gimps-node;${VERSION};;;${os};${architecture};2026-11-25 08:09:10`;
 			expect(line["checksum"]).toEqual({ version: 1, checksum: checksum(fields) });

@@ -1,4 +1,4 @@
-// Text files in other encodings, behind links, with several names, and half overwritten by a killed process.
+// Text files in other encodings, behind links, with hard links, and half overwritten by a killed process.
 import { spawnSync } from "node:child_process";
 import { chmod, link, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -20,8 +20,8 @@ describe("a text file that others change too", () => {
 	it.each([
 		["UTF-8", Buffer.from(text)],
 		["UTF-16 as PowerShell writes it", Buffer.concat([Buffer.of(0xff, 0xfe), utf16])],
-		["UTF-16, big end first", Buffer.concat([Buffer.of(0xfe, 0xff), Buffer.from(utf16).swap16()])],
-		["UTF-16 without a mark", utf16],
+		["big-endian UTF-16", Buffer.concat([Buffer.of(0xfe, 0xff), Buffer.from(utf16).swap16()])],
+		["UTF-16 without a byte-order mark", utf16],
 	])("in %s is read, and keeps its encoding", async (_, bytes) => {
 		await writeFile(path("a"), bytes);
 		expect(fromByteString(readText(path("a")))).toBe(text);
@@ -43,7 +43,7 @@ describe("a text file that others change too", () => {
 		expect(await readFile(path("a"))).toEqual(bytes);
 	});
 
-	it("in valid UTF-8 stays that, even if it contains the replacement character", async () => {
+	it("in valid UTF-8 is read as UTF-8, even if it contains the replacement character", async () => {
 		await writeFile(path("a"), "; h\uFFFDl, höl\n");
 		expect(fromByteString(readText(path("a")))).toBe("; h\uFFFDl, höl\n");
 	});

@@ -15,7 +15,7 @@ import { seeded } from "../engine/reference.ts";
 
 const RECORDER = fileURLToPath(new URL("recorder.ts", import.meta.url));
 const AID = "0123456789ABCDEF0123456789abcdef";
-const MOST_KILLS = isLong ? 20 : 8;
+const MAX_KILLS = isLong ? 20 : 8;
 
 describe("a folder with work", () => {
 	let folder = "";
@@ -54,8 +54,8 @@ describe("a folder with work", () => {
 		if (hasLink) await link(join(folder, "worktodo.txt"), otherName);
 		await put("worktodo.add", `${lines.slice(9).join("\r\n")}\r\n`);
 		let kills = 0;
-		while (kills < MOST_KILLS && !(await isDoneBefore(Math.floor(random() * 100)))) kills++;
-		if (kills === MOST_KILLS) await isDoneBefore(undefined);
+		while (kills < MAX_KILLS && !(await finishesWithin(Math.floor(random() * 100)))) kills++;
+		if (kills === MAX_KILLS) await finishesWithin(undefined);
 		const results = (await text("results.json.txt")).trimEnd().split("\n");
 		const found = results.map((line) => JSON.parse(line) as { readonly exponent: number; readonly part: string });
 		const message = `seed ${seed}, ${kills} kills`;
@@ -66,8 +66,8 @@ describe("a folder with work", () => {
 		expect((await readdir(join(folder, "gimps-data"))).toSorted(), message).toEqual(hasLink ? ["list", "reserve"] : ["reserve"]);
 	});
 
-	/** Returns false if the process was killed, this many milliseconds after its start. */
-	async function isDoneBefore(ms: number | undefined): Promise<boolean> {
+	/** Runs the recorder, and kills it this many milliseconds after its start. Returns whether it finished first. */
+	async function finishesWithin(ms: number | undefined): Promise<boolean> {
 		const child = spawn(process.execPath, [RECORDER, folder], { stdio: ["ignore", "pipe", "inherit"] });
 		let output = "";
 		child.stdout.setEncoding("utf8").on("data", (part: string) => {
@@ -170,13 +170,13 @@ describe("a folder with work", () => {
 		["worktodo.txt", "with the line ends of old Macs", Buffer.from(lines.join("\r"))],
 		[
 			"worktodo.txt",
-			"with >> of PowerShell behind other lines",
+			"with PowerShell's >> after other lines",
 			Buffer.concat([Buffer.from("; one\r\n"), utf16(`${lines.join("\r\n")}\r\n`).subarray(2)]),
 		],
 		["worktodo.add", "by PowerShell", utf16(`${lines.join("\r\n")}\r\n`)],
 		["worktodo.add", "by Notepad", Buffer.from(`\uFEFF${lines.join("\r\n")}`)],
-		["worktodo.add.txt", "where Windows hides the end of a name", Buffer.from(lines.join("\r\n"))],
-		["worktodo.txt.txt", "where Windows hides the end of a name", Buffer.from(lines.join("\r\n"))],
+		["worktodo.add.txt", "where Windows hides the file extension", Buffer.from(lines.join("\r\n"))],
+		["worktodo.txt.txt", "where Windows hides the file extension", Buffer.from(lines.join("\r\n"))],
 	])("reads %s if it is saved %s, and removes completed lines", async (name, _, bytes) => {
 		await writeFile(join(folder, name), bytes);
 		const work = open();
@@ -234,7 +234,7 @@ describe("a folder with work", () => {
 		expect(await text("gimps-data/recordings.json")).toContain("Test,,61");
 	});
 
-	it("works on all lines, even if the same id was copied to several", async () => {
+	it("counts a line as recorded only if a result is for the same work, even if several lines have the same id", async () => {
 		const done = [
 			{ status: "P", exponent: 61, worktype: "LL", aid: AID },
 			{ status: "NF", exponent: 89, worktype: "TF", bitlo: 20, bithi: 22, aid: AID },
@@ -242,7 +242,7 @@ describe("a folder with work", () => {
 			{ exponent: 89, worktype: "Cert", squarings: 7, aid: AID },
 		];
 		await put("results.json.txt", done.map((line) => `${JSON.stringify(line)}\n`).join(""));
-		const [isDone, isOpen] = [
+		const [doneLines, openLines] = [
 			[
 				`Test=${AID},61`,
 				`PRP=${AID},61`,
@@ -260,10 +260,10 @@ describe("a folder with work", () => {
 				`Cert=${AID},1,2,89,-1,8`,
 			],
 		];
-		await put("worktodo.txt", [...isDone, ...isOpen].join("\n"));
+		await put("worktodo.txt", [...doneLines, ...openLines].join("\n"));
 		const work = open();
 		const recorded = (await work.read()).assignments.map((assignment) => work.isRecorded(assignment));
-		expect(recorded).toEqual([...isDone.map(() => true), ...isOpen.map(() => false)]);
+		expect(recorded).toEqual([...doneLines.map(() => true), ...openLines.map(() => false)]);
 	});
 
 	it("recognises an existing result only by its GIMPS id", async () => {
@@ -289,7 +289,7 @@ describe("a folder with work", () => {
 		await put(`${name}.lck`, "");
 		const recorded = work.record(first!, { exponent: 61 });
 		// The process may be killed at any time, so results that wait for a while are written to the write-ahead log.
-		await until("it is logged", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
+		await until("the result is in the write-ahead log", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
 		stop.abort(new Error("enough"));
 		await expect(recorded).rejects.toThrow("enough");
 		expect([(await readdir(folder)).includes("results.json.txt"), await text("worktodo.txt")]).toEqual([false, "Test=61\n"]);
@@ -308,7 +308,7 @@ describe("a folder with work", () => {
 		const [first] = (await work.read()).assignments;
 		await put("results.json.txt.lck", "");
 		const recorded = work.record(first!, { exponent: 61 });
-		await until("it is logged", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
+		await until("the result is in the write-ahead log", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
 		stop.abort(new Error("enough"));
 		await expect(recorded).rejects.toThrow("enough");
 		await rm(join(folder, "results.json.txt.lck"));

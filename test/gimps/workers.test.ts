@@ -1,3 +1,4 @@
+// The workers of `gimps-node work`, with a real folder and a fake engine whose computations end when the test says so.
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -69,18 +70,19 @@ describe("the workers of a folder", () => {
 		ended = workers.run();
 		ended.catch(() => {});
 	}
-	const runs = (...exponents: number[]): Promise<unknown> =>
+	/** Waits until the engine computes exactly these exponents, started in this order. */
+	const untilRunning = (...exponents: number[]): Promise<unknown> =>
 		until(`M${exponents.join()} run`, () => String(engine.running) === String(exponents));
 	const pause = (): void => {
 		isPaused = true;
 		void workers.pause();
 	};
-	/** The numbers of the lines that are worked on, and the number of all lines. */
+	/** The running lines as "number: exponent", and the count of all lines, such as "1: 13,2: 17 of 4". */
 	const queue = (): string => {
 		const { started, running, waiting } = workers.queue;
 		return `${[...running.values()].map(({ number, assignment }) => `${number}: ${assignment.exponent}`).join()} of ${started + waiting.length}`;
 	};
-	const left = (): Promise<string> => readFile(join(folder, "worktodo.txt"), "utf8");
+	const worktodo = (): Promise<string> => readFile(join(folder, "worktodo.txt"), "utf8");
 	const results = async (): Promise<Record<string, unknown>[]> =>
 		(await readFile(join(folder, "results.json.txt"), "utf8"))
 			.trimEnd()
@@ -89,39 +91,39 @@ describe("the workers of a folder", () => {
 
 	it("take one line each, in order, and never work on the same exponent twice at a time", async () => {
 		await start(["Test=13", "DoubleCheck=13", "Test=17", "Test=19"]);
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		expect(queue()).toBe("1: 13,2: 17 of 4");
 		engine.finish(17);
-		await runs(13, 19);
+		await untilRunning(13, 19);
 		expect(queue()).toBe("1: 13,3: 19 of 4");
 		engine.finish(13);
-		await runs(19, 13);
+		await untilRunning(19, 13);
 		expect(queue()).toBe("3: 19,4: 13 of 4");
 		engine.finish(19);
 		engine.finish(13);
 		expect(await ended).toBe(true);
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([17, 13, 19, 13]);
-		expect(await left()).toBe("");
+		expect(await worktodo()).toBe("");
 	});
 
 	it("report which lines are worked on, also if one worker has none", async () => {
 		await start(["Test=13", "Test=17"]);
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		engine.finish(13);
-		await runs(17);
+		await untilRunning(17);
 		await until("the first worker has no line", () => queue() === "2: 17 of 2");
 	});
 
 	it("add new lines while all workers are busy, so that a second worktodo.add does not overwrite the first", async () => {
 		await start(["Test=13", "Test=17"]);
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		for (const added of ["Test=19\n", "Test=no\nTest=31\n"]) {
 			await writeFile(join(folder, "aside"), added);
 			await rename(join(folder, "aside"), join(folder, "worktodo.add"));
-			await until("it is taken in", () => !existsSync(join(folder, "worktodo.add")));
+			await until("worktodo.add is merged", () => !existsSync(join(folder, "worktodo.add")));
 		}
-		expect(await left()).toBe("Test=13\nTest=17\nTest=19\nTest=no\nTest=31\n");
-		await until("the faulty line is named", () => logged.some((line) => line.includes("Test=no")));
+		expect(await worktodo()).toBe("Test=13\nTest=17\nTest=19\nTest=no\nTest=31\n");
+		await until("the invalid line is reported", () => logged.some((line) => line.includes("Test=no")));
 		expect(queue()).toBe("1: 13,2: 17 of 4");
 		// While all workers have work, they do not wait for another program that has locked the list.
 		await writeFile(join(folder, "worktodo.txt.lck"), "");
@@ -134,34 +136,34 @@ describe("the workers of a folder", () => {
 	it("write one result for each line, although AutoPrimeNet adds ids to the lines in the meantime", async () => {
 		const ids = ["A", "B", "C"].map((digit) => digit.repeat(32));
 		await start(["Test=13", "PRP=0,1,2,17,-1", "; mine", "DoubleCheck=N/A,13"]);
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		await writeFile(join(folder, "worktodo.txt.lck"), "");
 		engine.finish(13);
 		await writeFile(join(folder, "tmp3qz_"), `Test=${ids[0]},13\nPRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
 		await rename(join(folder, "tmp3qz_"), join(folder, "worktodo.txt"));
-		await runs(17);
+		await untilRunning(17);
 		await rm(join(folder, "worktodo.txt.lck"));
-		await runs(17, 13);
-		expect(await left()).toBe(`PRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
+		await untilRunning(17, 13);
+		expect(await worktodo()).toBe(`PRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
 		expect(queue()).toBe("2: 17,3: 13 of 3");
 		for (const exponent of [17, 13]) engine.finish(exponent);
-		expect([await ended, await left()]).toEqual([true, "; mine\n"]);
+		expect([await ended, await worktodo()]).toEqual([true, "; mine\n"]);
 		const found = (await results()).map(({ exponent, aid }) => `${String(exponent)} ${String(aid)}`);
 		expect(found).toEqual([`13 ${ids[0]}`, `17 ${ids[1]}`, `13 ${ids[2]}`]);
 	});
 
 	it("search for factors as far as the line says, and then test; each result is written before the next step starts", async () => {
 		await start(["Test=61,20,0"], { workers: 1 });
-		await runs(61);
+		await untilRunning(61);
 		// The line receives its id in the meantime.
 		await writeFile(join(folder, "worktodo.txt"), `Test=${AID},61,20,0\n`);
 		engine.finish(61, { method: "TF", exponent: 61, from: 20, bits: 24, factor: null, seconds: 1 });
-		await until("the line says so", async () => (await left()) === `Test=${AID},61,24,0\n`);
-		await runs(61);
+		await until("the line is updated", async () => (await worktodo()) === `Test=${AID},61,24,0\n`);
+		await untilRunning(61);
 		engine.finish(61, { method: "P-1", exponent: 61, b1: 300, b2: 0, transformLength: 0, factor: null, seconds: 1 });
-		await until("the line says so", async () => (await left()) === `Test=${AID},61,24,1\n`);
-		await runs(61);
+		await until("the line is updated", async () => (await worktodo()) === `Test=${AID},61,24,1\n`);
+		await untilRunning(61);
 		engine.finish(61);
 		expect(await ended).toBe(true);
 		expect(await results()).toMatchObject([
@@ -175,41 +177,41 @@ describe("the workers of a folder", () => {
 	it.each([
 		["Test=67,20,0", { method: "TF", exponent: 67, from: 20, bits: 28, factor: "193707721", seconds: 1 }],
 		["PRP=1,2,67,-1,40,1", { method: "TF", exponent: 67, from: 40, bits: 40, factor: null, seconds: 1 }],
-	] as const)("end %s with a factor", async (line, tried) => {
+	] as const)("end %s with a factor", async (line, trial) => {
 		await start([line], { workers: 1 });
-		await runs(67);
-		engine.finish(67, tried);
-		if (tried.factor === null) {
+		await untilRunning(67);
+		engine.finish(67, trial);
+		if (trial.factor === null) {
 			await until("P-1 is asked for", () => engine.running.length === 1);
 			engine.finish(67, { method: "P-1", exponent: 67, b1: 3000, b2: 90_000, transformLength: 0, factor: "193707721", seconds: 1 });
 		}
 		expect(await ended).toBe(true);
 		expect(await results()).toMatchObject([{ status: "F", exponent: 67, factors: ["193707721"] }]);
-		expect(await left()).toBe("");
+		expect(await worktodo()).toBe("");
 	});
 
 	it("write the result of a prime after its first run, and complete the confirmation even after an interruption", async () => {
 		const first = { ...prime(61), isUnconfirmed: true } as const;
 		await start([`Test=${AID},61`, "DoubleCheck=61"], { workers: 1 });
-		await runs(61);
+		await untilRunning(61);
 		engine.finish(61, first);
-		await until("the line is gone", async () => (await left()) === "DoubleCheck=61\n");
-		await runs(61);
+		await until("the line is gone", async () => (await worktodo()) === "DoubleCheck=61\n");
+		await untilRunning(61);
 		stop.abort(new Error("enough"));
 		await expect(ended).rejects.toThrow("enough");
 		expect(await results()).toMatchObject([{ status: "P", exponent: 61, aid: AID }]);
 
 		stop = new AbortController();
 		await start(["DoubleCheck=61"], { workers: 2 });
-		await runs(61);
+		await untilRunning(61);
 		engine.finish(61);
 		await until("it is confirmed", () => logged.includes("M61 is prime, confirmed by a second run"));
-		await runs(61);
-		expect([await left(), (await results()).length]).toEqual(["DoubleCheck=61\n", 1]);
+		await untilRunning(61);
+		expect([await worktodo(), (await results()).length]).toEqual(["DoubleCheck=61\n", 1]);
 		// If the first run was wrong, the correct result follows.
 		engine.finish(61, first);
-		await until("the line is gone", async () => (await left()) === "");
-		await runs(61);
+		await until("the line is gone", async () => (await worktodo()) === "");
+		await untilRunning(61);
 		engine.finish(61, { ...prime(61), prime: false, res64: "5" });
 		expect(await ended).toBe(true);
 		expect((await results()).map(({ status }) => status)).toEqual(["P", "P", "C"]);
@@ -217,18 +219,18 @@ describe("the workers of a folder", () => {
 
 	it("ignore lines for other programs, and report that everything is done", async () => {
 		await start(["ECM2=1,2,4451,-1,50000,5000000,3", "2026, my lines", "Test=13"]);
-		await runs(13);
+		await untilRunning(13);
 		engine.finish(13);
 		expect(await ended).toBe(true);
 		expect(logged.filter((line) => line.includes("left alone"))).toHaveLength(2);
-		expect(await left()).toBe("ECM2=1,2,4451,-1,50000,5000000,3\n2026, my lines\n");
+		expect(await worktodo()).toBe("ECM2=1,2,4451,-1,50000,5000000,3\n2026, my lines\n");
 	});
 
 	it("write a result for a P-1 line even if P-1 is not worth it", async () => {
 		await start([`Pfactor=${AID},1,2,61,-1,70,1`]);
-		await runs(61);
+		await untilRunning(61);
 		engine.finish(61, { method: "P-1", exponent: 61, b1: 0, b2: 0, transformLength: 0, factor: null, seconds: 0 });
-		await runs(61);
+		await untilRunning(61);
 		engine.finish(61);
 		expect(await ended).toBe(true);
 		expect(await results()).toMatchObject([{ status: "NF", worktype: "P-1", b1: 100, aid: AID }]);
@@ -236,50 +238,50 @@ describe("the workers of a folder", () => {
 
 	it("skip a line that the engine cannot do, report that once, and do the others", async () => {
 		await start(["Test=13", "Test=17"], { workers: 1 });
-		await runs(13);
+		await untilRunning(13);
 		engine.fail(13, "it is broken");
-		await runs(17);
+		await untilRunning(17);
 		engine.finish(17);
 		expect(await ended).toBe(false);
 		expect(logged.filter((line) => line.includes("it is broken"))).toHaveLength(1);
-		expect(await left()).toBe("Test=13\n");
+		expect(await worktodo()).toBe("Test=13\n");
 	});
 
 	it("only remove a line if its result exists already", async () => {
 		await writeFile(join(folder, "results.json.txt"), `{"status":"P","exponent":13,"worktype":"LL","aid":"${AID}"}\n`);
 		await start([`Test=${AID},13`, "Test=17"], { workers: 1 });
-		await runs(17);
-		expect(await left()).toBe("Test=17\n");
+		await untilRunning(17);
+		expect(await worktodo()).toBe("Test=17\n");
 		expect(logged).toEqual([expect.stringContaining("is already in results.json.txt")]);
 	});
 
 	it("wait for the complete start value of a certificate, and delete it at the end", async () => {
 		const file = join(folder, "M13.cert");
 		await start([`Cert=${AID},1,2,13,-1,5`, "Test=17"], { workers: 1 });
-		await runs(17);
+		await untilRunning(17);
 		expect(logged).toEqual([`Cert of M13: waits for its start value, ${file}`]);
 		await writeFile(file, "x");
 		engine.finish(17);
 		expect(await ended).toBe(false);
 		await writeFile(file, new Uint8Array([3, 0]));
 		await start([`Cert=${AID},1,2,13,-1,5`], { workers: 1 });
-		await runs(13);
+		await untilRunning(13);
 		engine.finish(13);
 		expect(await ended).toBe(true);
 		const sha3 = certificateHash(littleEndian(powerResidue(13, 5, 3n), 2));
 		expect((await results()).at(-1)).toMatchObject({ exponent: 13, worktype: "Cert", "sha3-hash": sha3, aid: AID });
-		expect([existsSync(file), await left()]).toEqual([false, ""]);
+		expect([existsSync(file), await worktodo()]).toEqual([false, ""]);
 	});
 
 	it("interrupt a test for a certificate, which expires soon, and continue it afterwards", async () => {
 		await start(["Test=17", "Test=19"]);
-		await runs(17, 19);
+		await untilRunning(17, 19);
 		await writeFile(join(folder, "M13.cert"), new Uint8Array([3, 0]));
 		await writeFile(join(folder, "worktodo.txt"), `Test=17\nTest=19\nCert=${AID},1,2,13,-1,5\n`);
-		await runs(19, 13);
+		await untilRunning(19, 13);
 		expect(queue()).toBe("2: 19,1: 13 of 3");
 		engine.finish(13);
-		await runs(19, 17);
+		await untilRunning(19, 17);
 		expect(queue()).toBe("2: 19,3: 17 of 3");
 		for (const exponent of [19, 17]) engine.finish(exponent);
 		expect(await ended).toBe(true);
@@ -288,17 +290,17 @@ describe("the workers of a folder", () => {
 
 	it("stop during a pause, and continue when it ends", async () => {
 		await start(["Test=13", "Test=17"]);
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		pause();
-		await runs();
+		await untilRunning();
 		await writeFile(join(folder, "worktodo.add"), "Test=19\n");
-		await until("what is added is taken in", () => queue() === "1: 13,2: 17 of 3");
+		await until("the added line is read", () => queue() === "1: 13,2: 17 of 3");
 		isPaused = false;
-		await runs(13, 17);
+		await untilRunning(13, 17);
 		pause();
 		stop.abort(new Error("enough"));
 		await expect(ended).rejects.toThrow("enough");
-		expect(await left()).toBe("Test=13\nTest=17\nTest=19\n");
+		expect(await worktodo()).toBe("Test=13\nTest=17\nTest=19\n");
 	});
 
 	it.each([
@@ -306,17 +308,17 @@ describe("the workers of a folder", () => {
 		["was moved below another", "Test=19\nTest=13\n"],
 	])("continue after a pause with the line that they had started, although it %s in the meantime", async (_, list) => {
 		await start(["Test=13"], { workers: 1 });
-		await runs(13);
+		await untilRunning(13);
 		pause();
-		await runs();
+		await untilRunning();
 		await writeFile(join(folder, "worktodo.txt"), list);
 		await until("the list is read", () => queue() === "1: 13 of 2");
 		isPaused = false;
-		await runs(13);
+		await untilRunning(13);
 		engine.finish(13);
-		await runs(19);
+		await untilRunning(19);
 		engine.finish(19);
-		expect([await ended, await left()]).toEqual([true, ""]);
+		expect([await ended, await worktodo()]).toEqual([true, ""]);
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([13, 19]);
 	});
 });

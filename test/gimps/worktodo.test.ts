@@ -17,8 +17,8 @@ const LINE = fc.constantFrom(
 describe("the text of a work file", () => {
 	it("loses only the line that is removed, and no other byte", async () => {
 		await fc.assert(
-			fc.property(fc.array(LINE), fc.boolean(), (lines, isCut) => {
-				const text = lines.join("\n") + (isCut ? "" : "\n");
+			fc.property(fc.array(LINE), fc.boolean(), (lines, lacksLineEnd) => {
+				const text = lines.join("\n") + (lacksLineEnd ? "" : "\n");
 				const worktodo = new Worktodo(text);
 				for (const assignment of worktodo.assignments) {
 					const key = keyOf(assignment);
@@ -26,7 +26,7 @@ describe("the text of a work file", () => {
 					expect(new Worktodo(after).matching(key)).toHaveLength(worktodo.matching(key).length - 1);
 					expect(new Worktodo(after).assignments).toHaveLength(worktodo.assignments.length - 1);
 					expect(new Worktodo(after).refused).toEqual(worktodo.refused);
-					const start = commonStart(text, after);
+					const start = commonPrefixLength(text, after);
 					expect(text.slice(0, start) + text.slice(start + text.length - after.length)).toBe(after);
 				}
 				expect(worktodo.replaced("no such work").text).toBe(text);
@@ -50,7 +50,7 @@ describe("the text of a work file", () => {
 	});
 });
 
-function commonStart(one: string, other: string): number {
+function commonPrefixLength(one: string, other: string): number {
 	let at = 0;
 	while (at < other.length && one[at] === other[at]) at++;
 	return at;

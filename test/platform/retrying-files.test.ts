@@ -14,18 +14,18 @@ function failingWith(...codes: string[]): (name: string) => string {
 describe("a file that another program has locked", () => {
 	it("is tried again until it is unlocked", async () => {
 		expect(withRetriesSync(failingWith("EBUSY", "EPERM", "EACCES"))("save")).toBe("save");
-		const soon = failingWith("EBUSY", "EPERM", "EACCES");
-		expect(await withRetries((name: string) => Promise.resolve().then(() => soon(name)))("save")).toBe("save");
+		const action = failingWith("EBUSY", "EPERM", "EACCES");
+		expect(await withRetries((name: string) => Promise.resolve().then(() => action(name)))("save")).toBe("save");
 	});
 
 	it("causes an error if it stays locked", () => {
-		const never = withRetriesSync(() => failingWith("EBUSY")("save"));
-		expect(() => never()).toThrow("EBUSY");
+		const alwaysLocked = withRetriesSync(() => failingWith("EBUSY")("save"));
+		expect(() => alwaysLocked()).toThrow("EBUSY");
 	});
 
 	it("is not tried again after other errors", async () => {
 		expect(() => withRetriesSync(failingWith("ENOENT"))("save")).toThrow("ENOENT");
-		const soon = failingWith("ENOSPC");
-		await expect(withRetries((name: string) => Promise.resolve().then(() => soon(name)))("save")).rejects.toThrow("ENOSPC");
+		const action = failingWith("ENOSPC");
+		await expect(withRetries((name: string) => Promise.resolve().then(() => action(name)))("save")).rejects.toThrow("ENOSPC");
 	});
 });

@@ -1,4 +1,4 @@
-// What MicroPython cannot parse is rewritten, and everything else stays as it was, line by line.
+// Python syntax that MicroPython cannot parse is rewritten. All other code, and the line numbers, stay the same.
 import { expect, test } from "vitest";
 import { withoutServer, withoutUnpacking } from "../../src/python/syntax.ts";
 

@@ -18,24 +18,24 @@ const NAMES = ["Cole", "Robinson", "Riesel", "Hurwitz"];
 function state(changes: {
 	readonly peers?: Record<string, number>;
 	readonly awake?: boolean;
-	readonly pace?: number;
-	readonly toGo?: number;
+	readonly testsPerSecond?: number;
+	readonly secondsToGo?: number;
 	readonly largest?: number;
 }): NodeState {
-	const { peers = {}, awake = true, pace = 0, toGo, largest = 2 } = changes;
-	const testing = toGo === undefined ? [] : [{ to_go: toGo }];
-	return { peers, awake, biggest_prime: largest, search: { tests_per_second: pace, testing } } as unknown as NodeState;
+	const { peers = {}, awake = true, testsPerSecond = 0, secondsToGo, largest = 2 } = changes;
+	const testing = secondsToGo === undefined ? [] : [{ to_go: secondsToGo }];
+	return { peers, awake, biggest_prime: largest, search: { tests_per_second: testsPerSecond, testing } } as unknown as NodeState;
 }
 
 function member(index: number, changes: Partial<Member> = {}): Member {
-	const heard = Object.fromEntries(NAMES.map((_, other) => [5001 + other, NOON / 1_000 - 1]));
+	const lastSeen = Object.fromEntries(NAMES.map((_, other) => [5001 + other, NOON / 1_000 - 1]));
 	return {
 		id: 5001 + index,
 		name: NAMES[index % 4]!,
 		pid: 4211 + index,
 		starts_at: null,
 		ended_at: null,
-		state: state({ peers: heard, pace: 2.5 }),
+		state: state({ peers: lastSeen, testsPerSecond: 2.5 }),
 		isReachable: true,
 		...changes,
 	};
@@ -45,7 +45,7 @@ function find(exponent: number, finder: number, changes: Partial<Find> = {}): Fi
 	return { exponent, finder, msg_id: 1, found: NOON / 1_000, hops: [], agreed: { [finder]: NOON / 1_000 }, tested: [finder], ...changes };
 }
 
-const heardBy = (to: number) => ({ from: 5001, to, ttl: 2, sent: null, received: NOON / 1_000, news: true });
+const hopTo = (to: number) => ({ from: 5001, to, ttl: 2, sent: null, received: NOON / 1_000, news: true });
 const later = (seconds: number): number => NOON / 1_000 + seconds;
 
 const view: ClusterView = {
@@ -53,19 +53,19 @@ const view: ClusterView = {
 	members: NAMES.map((_, index) => member(index)),
 	finds: [
 		find(19937, 5004, { agreed: { 5001: later(3.2), 5002: later(1), 5003: later(2), 5004: later(0) } }),
-		find(44497, 5001, { hops: [heardBy(5002), heardBy(5004)], agreed: { 5001: later(0), 5004: later(2) } }),
+		find(44497, 5001, { hops: [hopTo(5002), hopTo(5004)], agreed: { 5001: later(0), 5004: later(2) } }),
 	],
 	log: new EventLog(),
 	staleAfterSeconds: 10,
 	hint: "Ctrl-C ends all",
 };
 
-const drawn = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): string[] =>
+const draw = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): string[] =>
 	clusterPicture({ ...view, ...changes }, { columns, rows, paint: PLAIN, now: NOON }).map((line) => line.trimEnd());
 
 describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
-		expect(drawn()).toEqual([
+		expect(draw()).toEqual([
 			"4 nodes, all well · 10 tests per second · http://localhost:8080                      Ctrl-C ends all",
 			"",
 			"12:00:00  2^19937 - 1  Hurwitz  Cole ●  Robinson ●  Riesel ●     all agree, 3.2 s",
@@ -81,21 +81,21 @@ describe("a cluster on a terminal", () => {
 			member(2, { pid: null, state: null }),
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(2_040) } })];
-		const lines = drawn({ members, finds });
+		const lines = draw({ members, finds });
 		expect(lines[2]).toBe("12:00:00  2^19937 - 1  Cole  Robinson ●  Riesel ○  all agree");
 		expect(lines[3]).toBe("Cole      tests 2^2000093 - 1, 3 %, 10 min to go");
 	});
 
 	it("leaves out names if there is no room for them, so that 16 nodes fit into 80 columns", () => {
 		const members = Array.from({ length: 16 }, (_, index) => member(index));
-		const lines = drawn({ members }, 80);
+		const lines = draw({ members }, 80);
 		expect(lines[3]).toBe("12:00:00  2^44497 - 1  Cole     ◐○●○○○○○○○○○○○○  1 of 15 agree");
 	});
 
 	it("shows which node is silent, and when it will be evicted", () => {
 		const peers = { 5001: later(0), 5002: later(0), 5003: later(-7.4), 5004: later(0) };
 		const members = view.members.map((each) => ({ ...each, state: state({ peers }) }));
-		expect(drawn({ members, finds: [] }).slice(0, 3)).toEqual([
+		expect(draw({ members, finds: [] }).slice(0, 3)).toEqual([
 			"4 nodes, 3 well · http://localhost:8080                                              Ctrl-C ends all",
 			"",
 			"Riesel    silent for 7 s, will be evicted in 3 s",
@@ -109,36 +109,36 @@ describe("a cluster on a terminal", () => {
 			member(2, { state: null }),
 			member(3, { isReachable: false }),
 		];
-		expect(drawn({ members, finds: [] }).slice(2)).toEqual([
+		expect(draw({ members, finds: [] }).slice(2)).toEqual([
 			"Cole      ended, starts again in 14 s",
 			"Robinson  asleep",
 			"Riesel    starting",
 			"Hurwitz   does not answer",
 		]);
-		expect(drawn({ members: [member(0, { state: null })], finds: [] })[0]).toMatch(/^1 node, starting · /);
+		expect(draw({ members: [member(0, { state: null })], finds: [] })[0]).toMatch(/^1 node, starting · /);
 	});
 
 	it("distinguishes a node that has not started yet from one that has ended", () => {
-		const away = { pid: null, state: null };
-		const members = [member(0, away), member(1, { ...away, ended_at: NOON / 1_000 }), member(2)];
-		expect(drawn({ members, finds: [] }).slice(2)).toEqual(["Cole      starts soon", "Robinson  ended"]);
+		const notRunning = { pid: null, state: null };
+		const members = [member(0, notRunning), member(1, { ...notRunning, ended_at: NOON / 1_000 }), member(2)];
+		expect(draw({ members, finds: [] }).slice(2)).toEqual(["Cole      starts soon", "Robinson  ended"]);
 	});
 
 	it("expects no confirmation from nodes that know a larger prime", () => {
 		const members = [member(0), member(1, { state: state({ largest: 44_497 }) }), member(2, { state: state({ largest: 44_497 }) })];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(1) } })];
-		expect(drawn({ members, finds })[2]).toMatch(/1 agree, the others know a larger one$/);
+		expect(draw({ members, finds })[2]).toMatch(/1 agree, the others know a larger one$/);
 	});
 
 	it("shows the time until the next result if tests take long", () => {
-		const members = [member(0, { state: state({ toGo: 360 }) }), member(1, { state: state({ toGo: 4_000 }) })];
-		expect(drawn({ members, finds: [] })[0]).toMatch(/^2 nodes, all well · next result in 6 min · /);
+		const members = [member(0, { state: state({ secondsToGo: 360 }) }), member(1, { state: state({ secondsToGo: 4_000 }) })];
+		expect(draw({ members, finds: [] })[0]).toMatch(/^2 nodes, all well · next result in 6 min · /);
 	});
 
 	it("shows only the latest primes if there is no room for all, and events below them", () => {
 		const finds = Array.from({ length: 50 }, (_, index) => find(5001 + 2 * index, 5001));
 		const events = Array.from({ length: 50 }, (_, at) => ({ at, nodes: [1], tone: "news" as const, text: `no. ${at}` }));
-		const lines = drawn({ finds, log: Object.assign(new EventLog(), { events }) }, 80, 24);
+		const lines = draw({ finds, log: Object.assign(new EventLog(), { events }) }, 80, 24);
 		expect(lines).toHaveLength(24);
 		expect(lines.at(-1)).toMatch(/no\. 49$/);
 		expect(lines.filter((line) => line.includes("2^")).at(-1)).toContain("2^5099 - 1");
@@ -165,7 +165,7 @@ describe("a cluster on a terminal", () => {
 					for (const line of lines) expect(stringWidth(line)).toBeLessThanOrEqual(columns);
 				},
 			),
-			// A flag is two characters, and this is one of them.
+			// A flag emoji consists of two regional indicators. This name is a single one.
 			{ examples: [[1, 5, ["", "", "", "", "🇦", ""], false]] },
 		);
 	});

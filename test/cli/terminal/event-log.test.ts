@@ -6,7 +6,7 @@ const START = Date.parse("2026-11-25T12:00:00.000Z");
 
 type Line = [second: number, node: number, msg: string, fields: Readonly<Record<string, unknown>>];
 
-function after(...lines: readonly Line[]): EventLog {
+function logOf(...lines: readonly Line[]): EventLog {
 	const log = new EventLog();
 	for (const [second, node, msg, fields] of lines)
 		log.addRecord({ level: "info", time: new Date(START + second * 1_000).toISOString(), node, msg, ...fields });
@@ -17,8 +17,8 @@ const texts = ({ events }: EventLog): string[] => events.map(({ nodes, text }) =
 const linked = { peer: 5003, direction: "accepted" };
 const evicted = { peer: 5003, silent_seconds: 10.1 };
 
-it("two nodes meet when they are linked, and evictions of peers without a link are not shown", () => {
-	const log = after(
+it("a new link is shown once for both nodes, and evictions of peers without a link are not shown", () => {
+	const log = logOf(
 		[0, 5001, "peer joined", linked],
 		[11, 5001, "peer evicted", evicted],
 		[20, 5001, "link opened", linked],
@@ -30,29 +30,29 @@ it("two nodes meet when they are linked, and evictions of peers without a link a
 	expect(texts(log)).toEqual(["5001 5003: met", "5001: evicted 5003: silent for 10 s"]);
 });
 
-it("a meeting that is read late is not taken for a later one of the same nodes", () => {
-	const log = after([60, 5001, "link opened", linked], [0, 5001, "link opened", linked]);
+it("a link event that is read late is not merged with a later one of the same nodes", () => {
+	const log = logOf([60, 5001, "link opened", linked], [0, 5001, "link opened", linked]);
 	expect(texts(log)).toEqual(["5001 5003: met", "5001 5003: met"]);
 });
 
 it("an event that several nodes report appears once, with their ids in ascending order", () => {
 	const links = [5002, 5004].map((node): Line => [-60, node, "link opened", linked]);
-	const log = after(...links, [0, 5004, "peer evicted", evicted], [0, 5001, "node asleep", {}], [1, 5002, "peer evicted", evicted]);
+	const log = logOf(...links, [0, 5004, "peer evicted", evicted], [0, 5001, "node asleep", {}], [1, 5002, "peer evicted", evicted]);
 	expect(texts(log).slice(2)).toEqual(["5002 5004: evicted 5003: silent for 10 s", "5001: fell asleep"]);
 });
 
 it("events that are read late are sorted by their time", () => {
-	const log = after([2, 5002, "node awake", {}], [1, 5001, "node asleep", {}]);
+	const log = logOf([2, 5002, "node awake", {}], [1, 5001, "node asleep", {}]);
 	expect(texts(log)).toEqual(["5001: fell asleep", "5002: woke up"]);
 });
 
 it("the same text appears again if it is logged much later, or twice by one node", () => {
-	const log = after([0, 5001, "node awake", {}], [1, 5001, "node awake", {}], [60, 5002, "node awake", {}]);
+	const log = logOf([0, 5001, "node awake", {}], [1, 5001, "node awake", {}], [60, 5002, "node awake", {}]);
 	expect(log.events.map(({ nodes }) => nodes)).toEqual([[5001], [5001], [5002]]);
 });
 
 it("takes names from log lines, leaves out primes, and shows messages of the cluster itself", () => {
-	const log = after([0, 5001, "listening", { port: 5001, name: "Noll" }], [0, 5001, "prime found", { exponent: 5 }]);
+	const log = logOf([0, 5001, "listening", { port: 5001, name: "Noll" }], [0, 5001, "prime found", { exponent: 5 }]);
 	log.addMessage(START, "ended", "warn");
 	expect(log.names).toEqual({ 5001: "Noll" });
 	expect(texts(log)).toEqual(["5001: listens on port 5001", ": ended"]);
@@ -60,7 +60,7 @@ it("takes names from log lines, leaves out primes, and shows messages of the clu
 
 it("keeps a limited number of events", () => {
 	const many = Array.from({ length: 2_000 }, (_, index): Line => [index, 1, "disputed", { exponent: index }]);
-	const { events } = after(...many);
+	const { events } = logOf(...many);
 	expect(events.length).toBeLessThanOrEqual(300);
 	expect(events.at(-1)?.text).toMatch(/^found different results for 2\^1999 - 1/);
 });

@@ -5,8 +5,8 @@ import { createLogFormatter, parseRecord } from "../../../src/cli/terminal/log-s
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 
 /** Returns what the terminal shows for a log line of node 5001, without the time and the node. */
-function sentence(msg: string, facts: Readonly<Record<string, unknown>>): string {
-	const line = JSON.stringify({ level: "info", time: "2026-11-25T12:00:00.000Z", node: 5001, msg, ...facts });
+function sentence(msg: string, fields: Readonly<Record<string, unknown>>): string {
+	const line = JSON.stringify({ level: "info", time: "2026-11-25T12:00:00.000Z", node: 5001, msg, ...fields });
 	return createLogFormatter(createPaint(false))(line).replace(/^\d\d:\d\d:\d\d 5001 /, "");
 }
 
@@ -31,8 +31,8 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 	["unknown message type", { peer: 7, msg_type: "\u001b[2JHA" }, "ignored a message of unknown type from 7: ?[2JHA"],
 ];
 
-it.each(sentences)("%s", (msg, facts, text) => {
-	expect(sentence(msg, facts)).toBe(text);
+it.each(sentences)("%s", (msg, fields, text) => {
+	expect(sentence(msg, fields)).toBe(text);
 });
 
 it.each(["", "Error: at line 7", "[1]", "null", '{"msg":"half"'])("%j is not a log line", (line) => {

@@ -16,7 +16,7 @@ const cases: readonly [
 	["a terminal with --log-format json", "json", true, TERMINAL, "json"],
 	["a pipe with --log-format pretty", "pretty", false, TERMINAL, "plain"],
 	["a terminal with NO_COLOR", null, true, { ...TERMINAL, NO_COLOR: "1" }, "plain"],
-	["a terminal with an empty NO_COLOR, which has no meaning", null, true, { ...TERMINAL, NO_COLOR: "" }, "coloured"],
+	["a terminal with an empty NO_COLOR, which is ignored", null, true, { ...TERMINAL, NO_COLOR: "" }, "coloured"],
 	["a dumb terminal", null, true, { TERM: "dumb" }, "plain"],
 	["a terminal without TERM", null, true, {}, "plain"],
 ];
@@ -30,6 +30,10 @@ it("Windows has no TERM, but colours", () => {
 });
 
 it("NO_COLOR does not prevent pictures, but a dumb terminal or a pipe does", () => {
-	const drawn = (environment: NodeJS.ProcessEnv, isTerminal = true) => canDraw({ isTerminal, environment, platform: "linux" });
-	expect([drawn({ ...TERMINAL, NO_COLOR: "1" }), drawn({ TERM: "dumb" }), drawn(TERMINAL, false)]).toEqual([true, false, false]);
+	const canDrawWith = (environment: NodeJS.ProcessEnv, isTerminal = true) => canDraw({ isTerminal, environment, platform: "linux" });
+	expect([canDrawWith({ ...TERMINAL, NO_COLOR: "1" }), canDrawWith({ TERM: "dumb" }), canDrawWith(TERMINAL, false)]).toEqual([
+		true,
+		false,
+		false,
+	]);
 });

@@ -11,7 +11,7 @@ import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/plain-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
 
-/** Where factors are looked for first the number is prime, so that each test goes to its end. */
+/** Lines that search for factors before their test name a Mersenne prime, so that no factor ends the test early. */
 const LINES = [
 	...[4423, 9689, 9941, 11213].map((p) => `Test=${p},20,0`),
 	...[4253, 4409, 4423, 4253].map((p) => `DoubleCheck=N/A,${p}`),
@@ -25,34 +25,34 @@ const LINES = [
 	"Pminus1=1,2,67,-1,2677,2677",
 	"Pminus1=1,2,86243,-1,3000,0",
 ];
-const CERTIFIED = 7n ** 9_999n;
-/** Enough for all saves and proofs of these. */
+const CERT_START_VALUE = 7n ** 9_999n;
+/** Enough for the saves and proofs of all lines. */
 const DISK_KIB = 2_048;
 
-interface Troubles {
+interface Faults {
 	readonly kills: number;
-	/** Times that the disk is full for some seconds. */
+	/** How many times the disk is filled, for two seconds each. */
 	readonly fills: number;
 }
 
-async function work({ kills, fills }: Troubles): Promise<void> {
+async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 	const seed = Number(process.env["GIMPS_SEED"] ?? randomInt(2 ** 31));
 	const random = seeded(seed);
 	const message = `seed ${seed}, ${kills} kills, ${fills} full disks`;
 	const folder = await mkdtemp(join(tmpdir(), "crashes-"));
 	const disk = fills === 0 ? undefined : await SmallDisk.open(folder, DISK_KIB);
-	const result = `${folder}-result`;
+	const copy = `${folder}-result`;
 	const files = {
 		"worktodo.txt": Buffer.from(`; kept\n${LINES.slice(0, 12).join("\n")}\n`),
 		"worktodo.add": Buffer.from(LINES.slice(12).join("\n")),
-		"M44497.cert": littleEndian(CERTIFIED, 5_563),
+		"M44497.cert": littleEndian(CERT_START_VALUE, 5_563),
 	};
-	const [enter, ...args] = [...(disk?.program ?? []), process.execPath] as [string, ...string[]];
+	const [program, ...args] = [...(disk?.program ?? []), process.execPath] as [string, ...string[]];
 	try {
 		for (const [name, content] of Object.entries(files)) {
 			await writeFile(`${folder}-${name}`, content);
-			// What is written from outside lies below the disk.
-			const copied = spawn(enter, [
+			// The small disk is mounted only in its own namespace, so a process in there must copy the file.
+			const copied = spawn(program, [
 				...args,
 				"-e",
 				"fs.copyFileSync(process.argv[1], process.argv[2])",
@@ -63,11 +63,11 @@ async function work({ kills, fills }: Troubles): Promise<void> {
 			await rm(`${folder}-${name}`);
 		}
 		for (let [killsLeft, fillsLeft, code] = [kills, fills, 1 as number | null]; code !== 0;) {
-			const child = spawn(enter, [...args, CLI, "work", "--exit-when-done", "--workers", "2", "--nice", "0", "--dir", folder], {
+			const child = spawn(program, [...args, CLI, "work", "--exit-when-done", "--workers", "2", "--nice", "0", "--dir", folder], {
 				stdio: ["ignore", "ignore", "pipe"],
 			});
-			let words = "";
-			child.stderr.setEncoding("utf8").on("data", (text: string) => (words += text));
+			let stderr = "";
+			child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 			const ended = new Promise<number | null>((resolve) => child.on("close", resolve));
 			if (fillsLeft > 0 && killsLeft % 4 === 0) {
 				fillsLeft--;
@@ -79,21 +79,21 @@ async function work({ kills, fills }: Troubles): Promise<void> {
 			}
 			if (killsLeft > 0) {
 				killsLeft--;
-				// From its first sign of life on, or before.
+				// The kill may come during start-up or during the work.
 				await Promise.race([sleep(150 + random() * 900), ended]);
 				child.kill("SIGKILL");
 			}
 			code = await ended;
-			if (killsLeft === 0 && code !== 0 && code !== null) expect(words, message).toContain("ENOSPC");
+			if (killsLeft === 0 && code !== 0 && code !== null) expect(stderr, message).toContain("ENOSPC");
 		}
 		if (disk === undefined) await checkResults(folder, message);
 		else {
-			disk.copyTo(result);
-			await checkResults(result, message);
+			disk.copyTo(copy);
+			await checkResults(copy, message);
 		}
 	} finally {
 		await disk?.close();
-		for (const left of [folder, result]) await rm(left, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
+		for (const path of [folder, copy]) await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 	}
 }
 
@@ -101,28 +101,30 @@ async function checkResults(folder: string, message: string): Promise<void> {
 	expect(await readFile(join(folder, "worktodo.txt"), "utf8"), message).toBe("; kept\n");
 	const lines = (await readFile(join(folder, "results.json.txt"), "utf8")).trimEnd().split("\n");
 	const found = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
-	const told = (...types: string[]): string[] =>
+	const resultsOf = (...types: string[]): string[] =>
 		found
 			.filter(({ worktype }) => types.includes(String(worktype)))
 			.map(({ worktype, exponent }) => `${String(worktype)} ${String(exponent)}`)
 			.toSorted();
 	const tests = LINES.filter((line) => /^(Test|Double|PRP)/.test(line));
-	expect(told("LL", "PRP-3"), message).toEqual(
+	expect(resultsOf("LL", "PRP-3"), message).toEqual(
 		tests.map((line) => `${line.startsWith("PRP") ? "PRP-3" : "LL"} ${/^\w+=(?:N\/A,)?(?:1,2,)?(\d+)/.exec(line)?.[1]}`).toSorted(),
 	);
-	expect(told("P-1"), message).toEqual(["P-1 2203", "P-1 67", "P-1 86243"]);
-	const hash = certificateHash(littleEndian(powerResidue(44_497, 700, CERTIFIED), 5_563));
+	expect(resultsOf("P-1"), message).toEqual(["P-1 2203", "P-1 67", "P-1 86243"]);
+	const hash = certificateHash(littleEndian(powerResidue(44_497, 700, CERT_START_VALUE), 5_563));
 	expect(found.filter(({ worktype }) => worktype === "Cert")).toEqual([expect.objectContaining({ exponent: 44497, "sha3-hash": hash })]);
-	const tried = found.filter(({ worktype }) => worktype === "TF").map(({ exponent, bitlo }) => `${String(exponent)} from ${String(bitlo)}`);
-	expect(new Set(tried).size, message).toBe(tried.length);
-	expect(tried, message).toEqual(expect.arrayContaining(["60000359 from 26", "60000359 from 44", "4423 from 20", "2203 from 10"]));
+	const trialRanges = found
+		.filter(({ worktype }) => worktype === "TF")
+		.map(({ exponent, bitlo }) => `${String(exponent)} from ${String(bitlo)}`);
+	expect(new Set(trialRanges).size, message).toBe(trialRanges.length);
+	expect(trialRanges, message).toEqual(expect.arrayContaining(["60000359 from 26", "60000359 from 44", "4423 from 20", "2203 from 10"]));
 	for (const { proof, exponent } of found) {
 		if (proof === undefined) continue;
 		const { power, md5 } = proof as { readonly power: number; readonly md5: string };
 		const file = await readFile(join(folder, "proof", `${String(exponent)}-${power}.proof`));
 		expect(createHash("md5").update(file).digest("hex"), message).toBe(md5);
 	}
-	// Where the disk was full when a test began, there is no proof.
+	// A test that began on a full disk has no proof, so the folder for proofs may be missing.
 	const names = (await readdir(folder)).filter((name) => name !== "proof");
 	expect(names.toSorted(), message).toEqual(["gimps-data", "results.json.txt", "worktodo.txt"]);
 	expect(
@@ -132,10 +134,12 @@ async function checkResults(folder: string, message: string): Promise<void> {
 	console.log(message);
 }
 
-it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () => work({ kills: 3, fills: 0 }));
+it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () => workWithFaults({ kills: 3, fills: 0 }));
 
 const obstacle = diskObstacle();
 if (obstacle !== undefined) process.stderr.write(`skipped: work on a disk that fills: ${obstacle}\n`);
-it.skipIf(obstacle !== undefined)("the same with twelve kills and three full disks", { timeout: 600_000, tags: ["long"] }, () =>
-	work({ kills: 12, fills: 3 }),
+it.skipIf(obstacle !== undefined)(
+	"neither loses nor duplicates a result with twelve kills and three full disks",
+	{ timeout: 600_000, tags: ["long"] },
+	() => workWithFaults({ kills: 12, fills: 3 }),
 );

@@ -12,24 +12,24 @@ import { until } from "../../end-to-end/until.ts";
 const obstacle = diskObstacle();
 if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a full disk: ${obstacle}\n`);
 
-it.skipIf(obstacle !== undefined)("a result waits until its proof has room", async () => {
+it.skipIf(obstacle !== undefined)("a result waits until there is disk space for its proof", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
 	const disk = await SmallDisk.open(folder, 2_048);
-	const [enter, ...args] = disk.program;
-	const start = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
-	const child = spawn(enter, [...args, "sh", "-ec", start, "sh", process.execPath, CLI, "work"]);
+	const [nsenter, ...args] = disk.program;
+	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
+	const child = spawn(nsenter, [...args, "sh", "-ec", script, "sh", process.execPath, CLI, "work"]);
 	const ended = once(child, "close");
-	let [out, words] = ["", ""];
+	let [out, stderr] = ["", ""];
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
-	child.stderr.setEncoding("utf8").on("data", (text: string) => (words += text));
+	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 	try {
-		// So few residues that all can wait in memory.
-		await until("the test begins", () => words.includes("a proof of power 3"));
+		// At this power there are so few residues that all of them fit into memory.
+		await until("the test begins", () => stderr.includes("a proof of power 3"));
 		disk.fill();
-		await until("it has ended", () => words.includes("until there is room for its proof"));
+		await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
 		expect(out).toBe("");
 		disk.empty();
-		expect(await ended, words).toEqual([0, null]);
+		expect(await ended, stderr).toEqual([0, null]);
 		expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
 	} finally {
 		child.kill();

@@ -1,3 +1,4 @@
+// When `gimps-node work` pauses, and how it reads the load, the running programs and the power supplies of the machine.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -8,33 +9,33 @@ import { machineProbes } from "../../../src/cli/work/machine.ts";
 describe("pauses", () => {
 	let dataDir = "";
 	let logged: string[] = [];
-	let pauses = 0;
+	let pauseCount = 0;
 	let saved: Promise<void> = Promise.resolve();
-	let [hour, load, own] = [0, 0, 0];
+	let [hour, load, ownLoad] = [0, 0, 0];
 	let isOnBattery = false;
 	let program: string | undefined;
 
 	beforeEach(async () => {
 		dataDir = await mkdtemp(join(tmpdir(), "pauses-"));
-		[logged, pauses, hour, load, own, isOnBattery, program] = [[], 0, 0, 0, 0, false, undefined];
+		[logged, pauseCount, hour, load, ownLoad, isOnBattery, program] = [[], 0, 0, 0, 0, false, undefined];
 		saved = Promise.resolve();
 	});
 	afterEach(() => rm(dataDir, { recursive: true }));
 
-	function begin(options: Partial<Parameters<typeof createPauses>[0]> = {}): Pauses {
-		const none = { hours: null, "pause-when-busy": null, "pause-on-battery": false, "pause-while": [] };
+	function create(options: Partial<Parameters<typeof createPauses>[0]> = {}): Pauses {
+		const defaults = { hours: null, "pause-when-busy": null, "pause-on-battery": false, "pause-while": [] };
 		const onPause = (): Promise<void> => {
-			pauses++;
+			pauseCount++;
 			return saved;
 		};
-		const dependencies = { ownLoad: () => own, onPause, log: (line: string) => void logged.push(line) };
+		const dependencies = { ownLoad: () => ownLoad, onPause, log: (line: string) => void logged.push(line) };
 		const machine = {
 			load: () => load,
 			time: () => `${String(hour).padStart(2, "0")}:30 CEST`,
 			isOnBattery: () => isOnBattery,
 			firstRunning: () => program,
 		};
-		return createPauses({ ...none, ...options }, { dataDir, ...dependencies, machine });
+		return createPauses({ ...defaults, ...options }, { dataDir, ...dependencies, machine });
 	}
 
 	it.each([
@@ -42,43 +43,43 @@ describe("pauses", () => {
 		[{ from: 9, to: 12 }, [9, 10, 11]],
 		[{ from: 20, to: 24 }, [20, 21, 22, 23]],
 	])("allow work only within %j", (hours, expected) => {
-		const pauser = begin({ hours });
-		const open = Array.from({ length: 24 }, (_, i) => i).filter((at) => {
+		const pauses = create({ hours });
+		const workingHours = Array.from({ length: 24 }, (_, i) => i).filter((at) => {
 			hour = at;
-			pauser.check();
-			return pauser.reason === undefined;
+			pauses.check();
+			return pauses.reason === undefined;
 		});
-		expect(open.toSorted((a, b) => a - b)).toEqual(expected.toSorted((a, b) => a - b));
+		expect(workingHours.toSorted((a, b) => a - b)).toEqual(expected.toSorted((a, b) => a - b));
 	});
 
 	it("begin when other programs load the machine, ignore our own load, and are reported once", () => {
-		const pauser = begin({ "pause-when-busy": 1.5 });
-		[load, own] = [4.2, 4];
-		pauser.check();
-		expect(pauser.reason).toBeUndefined();
+		const pauses = create({ "pause-when-busy": 1.5 });
+		[load, ownLoad] = [4.2, 4];
+		pauses.check();
+		expect(pauses.reason).toBeUndefined();
 		load = 6;
-		pauser.check();
-		pauser.check();
-		expect([logged, pauses]).toEqual([["pausing: other programs cause a load above 1.5"], 1]);
+		pauses.check();
+		pauses.check();
+		expect([logged, pauseCount]).toEqual([["pausing: other programs cause a load above 1.5"], 1]);
 		// During a pause, all of the load comes from other programs.
 		load = 4.2;
-		pauser.check();
+		pauses.check();
 		expect(logged).toHaveLength(1);
 		load = 1.4;
-		pauser.check();
+		pauses.check();
 		expect(logged.slice(1)).toEqual(["continuing"]);
 	});
 
 	it("begin on battery power if that option is set", () => {
 		isOnBattery = true;
-		const [indifferent, pauser] = [begin(), begin({ "pause-on-battery": true })];
-		indifferent.check();
-		expect(indifferent.reason).toBeUndefined();
-		pauser.check();
-		expect(pauser.reason).toContain("battery");
+		const [withoutOption, pauses] = [create(), create({ "pause-on-battery": true })];
+		withoutOption.check();
+		expect(withoutOption.reason).toBeUndefined();
+		pauses.check();
+		expect(pauses.reason).toContain("battery");
 		isOnBattery = false;
-		pauser.check();
-		expect(pauser.reason).toBeUndefined();
+		pauses.check();
+		expect(pauses.reason).toBeUndefined();
 	});
 
 	it("begin while a program with a given file name is running", () => {
@@ -86,36 +87,36 @@ describe("pauses", () => {
 		expect(machine.firstRunning([])).toBeUndefined();
 		expect(machine.firstRunning(["no-such-game", `${basename(process.execPath).toUpperCase()}.exe`])).toBe("NODE.exe");
 		program = "game";
-		begin().check();
+		create().check();
 		expect(logged).toEqual(["pausing: game is running"]);
 	});
 
 	it("report that the work is saved only when it is, and not after the end of the pause", async () => {
-		const pauser = begin();
+		const pauses = create();
 		for (const isContinued of [false, true]) {
 			logged = [];
 			let save = (): void => {};
 			saved = new Promise((resolve) => (save = resolve));
-			pauser.toggle();
+			pauses.toggle();
 			await Promise.resolve();
 			expect(logged).toEqual([expect.stringMatching(/^pausing: /)]);
-			if (isContinued) pauser.toggle();
+			if (isContinued) pauses.toggle();
 			save();
 			await saved;
 			expect(logged.at(-1)).toBe(isContinued ? "continuing" : "paused and saved");
-			if (!isContinued) pauser.toggle();
+			if (!isContinued) pauses.toggle();
 		}
 	});
 
 	it("by the user last until the user ends them, at any hour and across restarts", () => {
-		const pauser = begin({ hours: { from: 0, to: 24 } });
-		pauser.toggle();
-		expect(pauser.reason).toContain("SIGUSR1");
-		const next = begin();
-		next.check();
-		expect(next.reason).toContain("SIGUSR1");
-		pauser.toggle();
-		expect(pauser.reason).toBeUndefined();
+		const pauses = create({ hours: { from: 0, to: 24 } });
+		pauses.toggle();
+		expect(pauses.reason).toContain("SIGUSR1");
+		const restarted = create();
+		restarted.check();
+		expect(restarted.reason).toContain("SIGUSR1");
+		pauses.toggle();
+		expect(pauses.reason).toBeUndefined();
 	});
 });
 
@@ -140,9 +141,9 @@ describe("the power supplies of a machine", () => {
 		["a desktop with a mouse", { mouse: { ...laptop, scope: "Device" } }, false],
 		["two batteries", { BAT0: { type: "Battery", status: "Unknown" }, BAT1: laptop }, true],
 	])("%s", async (_, supplies, expected) => {
-		for (const [name, facts] of Object.entries(supplies)) {
+		for (const [name, attributes] of Object.entries(supplies)) {
 			await mkdir(join(folder, name));
-			for (const [fact, text] of Object.entries(facts)) await writeFile(join(folder, name, fact), `${text}\n`);
+			for (const [attribute, text] of Object.entries(attributes)) await writeFile(join(folder, name, attribute), `${text}\n`);
 		}
 		expect(isOnBattery(folder)).toBe(expected);
 	});
@@ -158,13 +159,13 @@ describe("the load on Windows", () => {
 		];
 		const processors = () => idle.map((ms, i) => ({ model: "", speed: 0, times: { user: busy[i]!, nice: 0, sys: 0, idle: ms, irq: 0 } }));
 		const { load } = machineProbes({ platform: "win32", processors });
-		const pass = (ms: number, working: number) => idle.forEach((_, i) => void ((i < working ? busy : idle)[i]! += ms));
-		pass(10_000, 3);
+		const elapse = (ms: number, working: number) => idle.forEach((_, i) => void ((i < working ? busy : idle)[i]! += ms));
+		elapse(10_000, 3);
 		expect(load()).toBeCloseTo(3);
 		// This interval is too short to measure.
-		pass(100, 0);
+		elapse(100, 0);
 		expect(load()).toBeCloseTo(3);
-		pass(9_900, 1);
+		elapse(9_900, 1);
 		expect(load()).toBeCloseTo(0.99);
 	});
 });

@@ -1,5 +1,5 @@
-// work --primenet, always with a stand-in for AutoPrimeNet, and with AutoPrimeNet itself if AUTOPRIMENET names its file, or several versions of it
-// (separated as in PATH). The server is played by the test, and every request is sent to it.
+// work --primenet, with a fake AutoPrimeNet. If the variable AUTOPRIMENET names the real autoprimenet.py (or several versions, separated as in PATH),
+// further tests run that too, and redirect all its requests to a fake server on this machine.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,14 +10,14 @@ import { until } from "../../end-to-end/until.ts";
 import { littleEndian } from "../../engine/proof/plain-proof.ts";
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
 
-const REAL = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
+const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: work --primenet, as there is no python3\n");
-if (REAL.length === 0)
+if (REAL_CLIENTS.length === 0)
 	process.stderr.write("skipped: work --primenet with AutoPrimeNet itself, as AUTOPRIMENET names no autoprimenet.py\n");
 
-/** Runs an unchanged AutoPrimeNet. Requests to any server go to the played one, and no connection leaves this machine. */
-const wrapped = (file: string, url: string): string => `
+/** Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and no connection leaves this machine. */
+const redirectingScript = (file: string, url: string): string => `
 import re, runpy, socket, requests
 send = requests.Session.send
 def send_to_test(session, request, **named):
@@ -33,8 +33,8 @@ socket.getaddrinfo = look_up_here
 runpy.run_path(${JSON.stringify(file)}, run_name="__main__")
 `;
 
-/** Has the parts of AutoPrimeNet that its starter relies on, and logs in its form. */
-const STAND_IN = `
+/** Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same format. */
+const FAKE_CLIENT = `
 import argparse, io, logging, os, re, sys, time
 logger = logging.getLogger()
 logger.setLevel(logging.INFO)
@@ -56,13 +56,13 @@ time.sleep(600)
 
 describe.skipIf(!hasPython)("work --primenet", () => {
 	let folder = "";
-	let words = "";
+	let output = "";
 	let environment: NodeJS.ProcessEnv = {};
 	let child: ChildProcess | undefined;
 	let server: FakeServer | undefined;
 
 	beforeEach(() => {
-		[folder, words, environment] = [mkdtempSync(join(tmpdir(), "primenet-")), "", {}];
+		[folder, output, environment] = [mkdtempSync(join(tmpdir(), "primenet-")), "", {}];
 	});
 	afterEach(async () => {
 		child?.kill("SIGKILL");
@@ -74,17 +74,17 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		const started = spawn(process.execPath, [CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args], {
 			env: { ...process.env, ...environment },
 		});
-		for (const stream of [started.stdout, started.stderr]) stream.setEncoding("utf8").on("data", (text: string) => (words += text));
+		for (const stream of [started.stdout, started.stderr]) stream.setEncoding("utf8").on("data", (text: string) => (output += text));
 		child = started;
 		return new Promise((resolve) => void started.on("close", resolve));
 	}
 
 	it("gives AutoPrimeNet our name, does the work that it fetches, and stops it without leaving a lock file", async () => {
-		writeFileSync(join(folder, "autoprimenet.py"), STAND_IN);
+		writeFileSync(join(folder, "autoprimenet.py"), FAKE_CLIENT);
 		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nComputerGUID = mine\n[Internals]\nSrvrP00 = 1\n");
 		const ended = start("--workers", "2", "--computer", "lab7");
-		await until("the line is done", () => words.includes('"exponent":61'));
-		expect(words).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
+		await until("the line is done", () => output.includes('"exponent":61'));
+		expect(output).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
 		const settings = readFileSync(join(folder, "prime.ini"), "utf8");
 		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", "program = gimps-node 0.1.0"]) expect(settings).toContain(setting);
 		await until("it has a lock", () => existsSync(join(folder, "other.lck")));
@@ -95,7 +95,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 
 	it("names what is missing", async () => {
 		expect(await start("--autoprimenet", join(folder, "none.py"))).toBe(1);
-		expect(words).toContain("there is no");
+		expect(output).toContain("there is no");
 		// A Python with neither the package nor virtual environments, as on a small Debian.
 		const library = join(folder, "library");
 		mkdirSync(library);
@@ -103,14 +103,14 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		writeFileSync(join(folder, "autoprimenet.py"), "import requests\n");
 		environment = { PYTHONPATH: library };
 		expect(await start()).toBe(1);
-		expect(words).toContain("AutoPrimeNet needs the Python package Requests");
+		expect(output).toContain("AutoPrimeNet needs the Python package Requests");
 	});
 
 	it("fetches only kinds of work that this program does", async () => {
 		for (const preference of ["153", "160", "5", "100Mdigit"]) {
-			words = "";
+			output = "";
 			expect(await start("--workpref", preference)).toBe(2);
-			expect(words).toContain("--workpref: must be 150");
+			expect(output).toContain("--workpref: must be 150");
 		}
 	});
 
@@ -134,37 +134,37 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
-	async function play(options: FakeServerOptions, real: string): Promise<FakeServer> {
+	async function startServerFor(options: FakeServerOptions, real: string): Promise<FakeServer> {
 		server = await startFakeServer(options);
-		writeFileSync(join(folder, "autoprimenet.py"), wrapped(real, server.url));
+		writeFileSync(join(folder, "autoprimenet.py"), redirectingScript(real, server.url));
 		return server;
 	}
 	const id = (digit: string): string => digit.repeat(32);
 	const prp = (digit: string, n: number) => ({ w: 150, k: id(digit), A: 1, b: 2, n, c: -1, sf: 75, saved: 0 });
 
-	describe.each(REAL)("with %s", (real) => {
+	describe.each(REAL_CLIENTS)("with %s", (real) => {
 		it("sends each result, proof and certificate once, and the progress, whatever the server answers", { timeout: 300_000 }, async () => {
 			const faults = [3, 30, "lost", 43] as const;
-			const met: (number | string)[] = [];
-			const { calls, proofs } = await play(
+			const injected: (number | string)[] = [];
+			const { calls, proofs } = await startServerFor(
 				{
 					work: [prp("A", 110_503), { w: 2, k: id("B"), n: 20_000_003, sf: 40, ef: 42 }, prp("C", 132_049)],
 					certificates: [{ w: 200, k: id("D"), A: 1, b: 2, n: 86_243, c: -1, ns: 5_000 }],
 					startValue: () => littleEndian(5n, 10_781),
-					// Each of them once, on the first call that it applies to.
+					// The faults are injected in order, each on the first call that it applies to.
 					fault: ({ t, cert }) => {
-						const next = faults[met.length];
+						const next = faults[injected.length];
 						const isDue = next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 43 ? t === "ap" : t === "ar";
-						if (next !== undefined && isDue) met.push(next);
+						if (next !== undefined && isDue) injected.push(next);
 						return isDue ? next : undefined;
 					},
 				},
 				real,
 			);
 			writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
-			expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), words).toBe(0);
-			const arrived = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
-			expect(arrived.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
+			expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
+			const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
+			expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
 			expect(proofs.size).toBe(2);
 			expect(calls.find(({ t }) => t === "uc")).toMatchObject({ a: expect.stringContaining("gimps-node,v0.1.0"), u: "me", cn: "lab7" });
 			expect(calls.some(({ t }) => t === "ap")).toBe(true);
@@ -172,17 +172,17 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 
 		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {
 			const tooLarge = prp("A", 332_274_277);
-			const { calls } = await play({ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			const { calls } = await startServerFor({ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) }, real);
 			expect(await start("--exit-when-done")).toBe(1);
-			expect(words).toMatch(/left alone: PRP=.*too large.*; .*--give-back/);
-			expect(await start("--give-back", String(tooLarge.n)), words).toBe(0);
+			expect(output).toMatch(/left alone: PRP=.*too large.*; .*--give-back/);
+			expect(await start("--give-back", String(tooLarge.n)), output).toBe(0);
 			expect(calls.filter(({ t }) => t === "au").map(({ k }) => k)).toEqual([tooLarge.k]);
 			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("");
 		});
 
 		it("does the waiting work on a machine that was never registered", { timeout: 100_000 }, async () => {
-			const { calls } = await play({ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) }, real);
-			expect(await start("--exit-when-done"), words).toBe(0);
+			const { calls } = await startServerFor({ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			expect(await start("--exit-when-done"), output).toBe(0);
 			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => n)).toEqual(["44497"]);
 		});
 	});

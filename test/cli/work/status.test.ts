@@ -1,3 +1,4 @@
+// The status file that `gimps-node work` writes, and the report that `gimps-node status` makes of a work folder.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

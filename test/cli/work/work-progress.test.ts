@@ -1,3 +1,4 @@
+// The progress lines of `gimps-node work`, with their estimate of when all lines will be done.
 import { describe, expect, it } from "vitest";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
 import { type Assignment, parseLine, Refusal } from "../../../src/gimps/assignment.ts";
@@ -15,7 +16,7 @@ const LL = {
 } as const;
 const TF = { exponent: 61, kind: "TF", bits: 40, done: 0.5 } as const;
 
-function assigned(line: string): Assignment {
+function parseAssignment(line: string): Assignment {
 	const parsed = parseLine(line);
 	if (parsed === undefined || parsed instanceof Refusal) throw new Error(line);
 	return parsed;
@@ -61,9 +62,9 @@ describe("the progress of the workers", () => {
 		let now = 0;
 		const progress = workProgress({ workers, stream, now: () => now });
 		now = 6_000;
-		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 2 }]]);
+		const running = new Map([[1, { assignment: parseAssignment("Test=86243"), number: 2 }]]);
 		progress.track(
-			() => ({ started: 2, running, waiting: waiting.map(assigned) }),
+			() => ({ started: 2, running, waiting: waiting.map(parseAssignment) }),
 			() => 100,
 		);
 		progress.show(1, LL);
@@ -75,9 +76,9 @@ describe("the progress of the workers", () => {
 		const stream = { write: (text: string) => written.push(text) };
 		let now = 0;
 		const progress = workProgress({ workers: 2, stream, now: () => now });
-		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 1 }]]);
+		const running = new Map([[1, { assignment: parseAssignment("Test=86243"), number: 1 }]]);
 		progress.track(
-			() => ({ started: 1, running, waiting: [assigned("Test=13")] }),
+			() => ({ started: 1, running, waiting: [parseAssignment("Test=13")] }),
 			() => 1,
 		);
 		now = 6_000;
@@ -97,7 +98,7 @@ describe("the progress of the workers", () => {
 		["verify", 10],
 	] as const)("counts the whole test only while it is still to come: %s", (kind, expected) => {
 		const progress = workProgress({ workers: 1, stream: { write: () => true }, now: () => 0 });
-		const running = new Map([[1, { assignment: assigned("PRP=1,2,86243,-1"), number: 1 }]]);
+		const running = new Map([[1, { assignment: parseAssignment("PRP=1,2,86243,-1"), number: 1 }]]);
 		progress.track(
 			() => ({ started: 1, running, waiting: [] }),
 			() => 100,
@@ -110,7 +111,7 @@ describe("the progress of the workers", () => {
 		const written: string[] = [];
 		const stream = { isTTY: true, columns: 200, write: (text: string) => written.push(text) };
 		const progress = workProgress({ workers: 1, stream, now: () => 0 });
-		const running = new Map([[1, { assignment: assigned("Test=86243"), number: 1 }]]);
+		const running = new Map([[1, { assignment: parseAssignment("Test=86243"), number: 1 }]]);
 		progress.track(
 			() => ({ started: 1, running, waiting: [] }),
 			() => 100,

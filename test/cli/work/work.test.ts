@@ -19,7 +19,7 @@ const PROOF = fileURLToPath(new URL("../../old-data/c70e0f1/M10007-3.proof", imp
 interface Work {
 	readonly child: ChildProcess;
 	readonly out: () => string;
-	readonly words: () => string;
+	readonly stderr: () => string;
 	readonly ended: Promise<number | null>;
 }
 
@@ -37,13 +37,13 @@ describe("the command work", () => {
 	});
 
 	function start(args: readonly string[], command = "work"): Work {
-		const where = ["work", "pause", "resume"].includes(command) ? ["--dir", folder] : ["--data-dir", join(folder, "gimps-data")];
-		const child = spawn(process.execPath, [...ON_TERMINAL, CLI, command, ...args, ...where], { env: ENVIRONMENT });
-		let [out, words] = ["", ""];
+		const folderArgs = ["work", "pause", "resume"].includes(command) ? ["--dir", folder] : ["--data-dir", join(folder, "gimps-data")];
+		const child = spawn(process.execPath, [...ON_TERMINAL, CLI, command, ...args, ...folderArgs], { env: ENVIRONMENT });
+		let [out, stderr] = ["", ""];
 		child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
-		child.stderr.setEncoding("utf8").on("data", (text: string) => (words += text));
+		child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 		const ended = new Promise<number | null>((resolve) => child.on("close", resolve));
-		const work = { child, out: () => out, words: () => words, ended };
+		const work = { child, out: () => out, stderr: () => stderr, ended };
 		running.push(work);
 		return work;
 	}
@@ -77,41 +77,50 @@ describe("the command work", () => {
 		await writeFile(join(folder, "M1279.cert"), littleEndian(12_345n, 160));
 		await put(`${[...left.slice(0, 2), ...done, ...left.slice(2)].join("\n")}\n`);
 		const work = start(["--exit-when-done", "--user", "me", "--computer", "häl", "--proof-power", "2"]);
-		// Some were left alone.
+		// Test=15 is invalid, so not all lines could be done.
 		expect(await work.ended).toBe(1);
 		expect(await text()).toBe(`${left.join("\n")}\n`);
 		const found = await results();
 		expect(work.out()).toBe(await text("results.json.txt"));
 		const program = { name: "gimps-node", version: "0.1.0" };
 		const sha3 = certificateHash(littleEndian(powerResidue(1_279, 500, 12_345n), 160));
-		const who = { user: "me", computer: "häl", program, timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/) };
-		const searched = { ...who, os: expect.any(Object), checksum: { version: 1, checksum: expect.stringMatching(/^[\dA-F]{8}$/) } };
+		const origin = { user: "me", computer: "häl", program, timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/) };
+		const trialFields = { ...origin, os: expect.any(Object), checksum: { version: 1, checksum: expect.stringMatching(/^[\dA-F]{8}$/) } };
 		expect(found).toEqual([
-			// It expires soon.
-			expect.objectContaining({ exponent: 1279, worktype: "Cert", "sha3-hash": sha3, aid: AID.replace("0", "E"), ...who }),
-			expect.objectContaining({ status: "P", exponent: 4423, worktype: "LL", "shift-count": expect.any(Number), aid: AID, ...who }),
-			expect.objectContaining({ status: "C", exponent: 4409, worktype: "LL", res64: expect.stringMatching(/^[0-9A-F]{16}$/), ...who }),
+			// The certificate comes first, because it expires soon.
+			expect.objectContaining({ exponent: 1279, worktype: "Cert", "sha3-hash": sha3, aid: AID.replace("0", "E"), ...origin }),
+			expect.objectContaining({ status: "P", exponent: 4423, worktype: "LL", "shift-count": expect.any(Number), aid: AID, ...origin }),
+			expect.objectContaining({ status: "C", exponent: 4409, worktype: "LL", res64: expect.stringMatching(/^[0-9A-F]{16}$/), ...origin }),
 			expect.objectContaining({
 				status: "C",
 				exponent: 4409,
 				worktype: "PRP-3",
 				"residue-type": 1,
 				res2048: expect.stringMatching(/^[0-9A-F]{512}$/),
-				...who,
+				...origin,
 				proof: { version: 2, power: 2, hashsize: 64, md5: await md5Of("4409-2.proof") },
 			}),
-			expect.objectContaining({ status: "F", exponent: 4391, worktype: "TF", bitlo: 5, factors: [expect.any(String)], ...searched }),
-			{ status: "F", exponent: 60000359, worktype: "TF", bitlo: 26, bithi: 30, rangecomplete: false, factors: ["120000719"], ...searched },
-			{ status: "NF", exponent: 60000359, worktype: "TF", bitlo: 40, bithi: 41, rangecomplete: true, ...searched },
-			{ status: "NF", exponent: 1000000007, worktype: "TF", bitlo: 44, bithi: 45, rangecomplete: true, ...searched },
-			expect.objectContaining({ status: "NF", exponent: 2203, worktype: "P-1", b1: 100, "fft-length": expect.any(Number), ...who }),
-			{ status: "F", exponent: 67, worktype: "P-1", b1: 2677, b2: 100000, factors: ["193707721"], ...who },
+			expect.objectContaining({ status: "F", exponent: 4391, worktype: "TF", bitlo: 5, factors: [expect.any(String)], ...trialFields }),
+			{
+				status: "F",
+				exponent: 60000359,
+				worktype: "TF",
+				bitlo: 26,
+				bithi: 30,
+				rangecomplete: false,
+				factors: ["120000719"],
+				...trialFields,
+			},
+			{ status: "NF", exponent: 60000359, worktype: "TF", bitlo: 40, bithi: 41, rangecomplete: true, ...trialFields },
+			{ status: "NF", exponent: 1000000007, worktype: "TF", bitlo: 44, bithi: 45, rangecomplete: true, ...trialFields },
+			expect.objectContaining({ status: "NF", exponent: 2203, worktype: "P-1", b1: 100, "fft-length": expect.any(Number), ...origin }),
+			{ status: "F", exponent: 67, worktype: "P-1", b1: 2677, b2: 100000, factors: ["193707721"], ...origin },
 		]);
 		expect(found.filter(({ aid }) => aid !== undefined).map(({ exponent }) => exponent)).toEqual([1279, 4423, 4391]);
 		expect((await readdir(folder)).toSorted()).toEqual(["gimps-data", "proof", "results.json.txt", "worktodo.txt"]);
 		expect(found[2]!["shift-count"]).toEqual(expect.any(Number));
-		expect(work.words().match(/left alone/g)).toHaveLength(2);
-		expect(work.words()).toContain("M4423 is prime, confirmed by a second run");
+		expect(work.stderr().match(/left alone/g)).toHaveLength(2);
+		expect(work.stderr()).toContain("M4423 is prime, confirmed by a second run");
 		expect(await readdir(join(folder, "gimps-data", "tests")).catch(() => [])).toEqual([]);
 	});
 
@@ -120,29 +129,29 @@ describe("the command work", () => {
 		const long = `${"rack-".repeat(4)}01`;
 		const work = start(["--exit-when-done", "--user", `${"ä".repeat(20)}xyz`, "--computer", long]);
 		expect(await work.ended).toBe(0);
-		expect(work.words()).toContain("GIMPS has no use for one below power 5");
-		expect(work.words().match(/at most 20 characters/g)).toHaveLength(2);
+		expect(work.stderr()).toContain("GIMPS has no use for one below power 5");
+		expect(work.stderr().match(/at most 20 characters/g)).toHaveLength(2);
 		const [result] = await results();
 		expect(result).toMatchObject({ exponent: 4409, user: "ä".repeat(20), proof: { power: 2 } });
-		// Two machines whose names differ at their end stay two.
+		// Names that differ only at their end are still different after shortening.
 		expect(result!["computer"]).toMatch(/^rack-rack-rack--[0-9a-f]{4}$/);
 		const other = start(["--exit-when-done", "--computer", long.replace("01", "02")]);
 		await other.ended;
-		expect(other.words()).not.toContain(String(result!["computer"]));
+		expect(other.stderr()).not.toContain(String(result!["computer"]));
 	});
 
 	it("names the list that it expects if there is only another program's, and reports a failure", async () => {
 		await put("DoubleCheck=9941,70,1\n", "worktodo-0.txt");
 		const work = start(["--exit-when-done"]);
-		expect([await work.ended, work.words()]).toEqual([1, expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt")]);
+		expect([await work.ended, work.stderr()]).toEqual([1, expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt")]);
 	});
 
 	it("says once that it is out of work, picks up new lines, and exits with 130 on Ctrl-C", async () => {
 		const work = start([]);
-		await until("it is out of work", () => work.words().includes("out of work"));
+		await until("it is out of work", () => work.stderr().includes("out of work"));
 		await put("Test=61\n", "worktodo.add");
 		await until("the line is done", () => work.out().includes('"exponent":61'));
-		await until("it is out of work again", () => work.words().match(/out of work/g)?.length === 2);
+		await until("it is out of work again", () => work.stderr().match(/out of work/g)?.length === 2);
 		await appendFile(join(folder, "worktodo.txt"), "Test=89");
 		await until("the next is done", () => work.out().includes('"exponent":89'));
 		work.child.kill("SIGINT");
@@ -153,26 +162,26 @@ describe("the command work", () => {
 	it("saves when interrupted, locks its saves against other processes, and resumes from them", async () => {
 		await put("PRP=1,2,1257787,-1\n");
 		const first = start([]);
-		await until("it makes progress", () => /iteration \d/.test(first.words()));
+		await until("it makes progress", () => /iteration \d/.test(first.stderr()));
 		const [second, test] = [start([]), start(["61"], "test")];
-		for (const [late, option] of [
+		for (const [refused, option] of [
 			[second, "--dir"],
 			[test, "--data-dir"],
 		] as const) {
-			expect(await late.ended).toBe(1);
+			expect(await refused.ended).toBe(1);
 			const inUse = `the data folder ${join(folder, "gimps-data")} is in use by process ${first.child.pid}`;
-			expect(late.words()).toBe(`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`);
+			expect(refused.stderr()).toBe(`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`);
 		}
-		// Whoever only reads is let in.
+		// A command that only reads needs no lock.
 		const verify = start([PROOF], "verify");
-		expect(await verify.ended, verify.words()).toBe(0);
+		expect(await verify.ended, verify.stderr()).toBe(0);
 		first.child.kill("SIGTERM");
 		expect(await first.ended).toBe(130);
-		expect(first.words()).toContain("the same command continues");
-		const reached = Number(/iteration (\d+)/.exec(first.words())?.[1]);
+		expect(first.stderr()).toContain("the same command continues");
+		const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
 		const again = start([]);
-		await until("it goes on", () => /iteration \d/.test(again.words()));
-		expect(Number(/iteration (\d+)/.exec(again.words())?.[1])).toBeGreaterThanOrEqual(reached);
+		await until("it continues", () => /iteration \d/.test(again.stderr()));
+		expect(Number(/iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
 		expect(await text()).toBe("PRP=1,2,1257787,-1\n");
 	});
 
@@ -180,8 +189,8 @@ describe("the command work", () => {
 		await put("Test=61\n");
 		await put("", "worktodo.txt.lck");
 		const work = start(["--exit-when-done"]);
-		await until("it says what it waits for", () =>
-			work.words().includes(`waiting for another program to delete ${join(folder, "worktodo.txt.lck")}`),
+		await until("it reports the lock", () =>
+			work.stderr().includes(`waiting for another program to delete ${join(folder, "worktodo.txt.lck")}`),
 		);
 		expect(work.out()).toBe("");
 		await rm(join(folder, "worktodo.txt.lck"));
@@ -193,12 +202,12 @@ describe("the command work", () => {
 	it.skipIf(process.platform === "win32")("pauses on SIGUSR1, and continues on the next one", async () => {
 		await put("PRP=1,2,1257787,-1\n");
 		const work = start([]);
-		await until("it makes progress", () => /iteration \d/.test(work.words()));
+		await until("it makes progress", () => /iteration \d/.test(work.stderr()));
 		work.child.kill("SIGUSR1");
-		await until("it pauses", () => work.words().includes("paused and saved"));
+		await until("it pauses", () => work.stderr().includes("paused and saved"));
 		await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M1257787-prp.save")));
 		work.child.kill("SIGUSR1");
-		await until("it goes on", () => work.words().includes("continuing"));
+		await until("it continues", () => work.stderr().includes("continuing"));
 		work.child.kill("SIGINT");
 		expect(await work.ended).toBe(130);
 	});
@@ -208,18 +217,18 @@ describe("the command work", () => {
 		const status = async (): Promise<{ readonly running: boolean }> => JSON.parse(await text("status.json"));
 		const args = ["--status", join(folder, "status.json")];
 		const work = start(args);
-		await until("it makes progress", () => /iteration \d/.test(work.words()));
+		await until("it makes progress", () => /iteration \d/.test(work.stderr()));
 		expect(await status()).toMatchObject({ program: { name: "gimps-node" }, running: true, paused: null, results: 0 });
 		await start([], "pause").ended;
-		await until("it pauses", () => work.words().includes("pausing: until gimps-node resume"));
+		await until("it pauses", () => work.stderr().includes("pausing: until gimps-node resume"));
 		work.child.kill("SIGINT");
 		expect(await work.ended).toBe(130);
 		expect((await status()).running).toBe(false);
 		const again = start(args);
-		await until("it still rests", () => again.words().includes("paused and saved"));
+		await until("it is still paused", () => again.stderr().includes("paused and saved"));
 		const resume = start([], "resume");
-		expect([await resume.ended, resume.words()]).toEqual([0, expect.stringContaining("continues")]);
-		await until("it goes on, and says from where", () => /continuing[^]*continues from iteration [1-9]/.test(again.words()));
+		expect([await resume.ended, resume.stderr()]).toEqual([0, expect.stringContaining("continues")]);
+		await until("it continues from its save", () => /continuing[^]*continues from iteration [1-9]/.test(again.stderr()));
 		again.child.kill("SIGINT");
 		expect(await again.ended).toBe(130);
 	});
@@ -233,6 +242,6 @@ describe("the command work", () => {
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const work = start(args);
 		expect([await work.ended, work.out()]).toEqual([2, ""]);
-		expect(work.words()).toContain(line);
+		expect(work.stderr()).toContain(line);
 	});
 });

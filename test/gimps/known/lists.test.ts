@@ -1,3 +1,4 @@
+// Reading lists of factors, bounds and test results that others have published, in their various formats.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -124,7 +125,7 @@ it("reads result lines of any program, and takes bounds only from P-1", () => {
 	]);
 });
 
-async function all(lines: AsyncIterable<string>): Promise<string[]> {
+async function collect(lines: AsyncIterable<string>): Promise<string[]> {
 	const collected: string[] = [];
 	for await (const line of lines) collected.push(line);
 	return collected;
@@ -138,7 +139,7 @@ describe("a file", () => {
 		const path = join(folder, "list");
 		writeFileSync(path, content);
 		const lists: [string, string[]][] = [];
-		for await (const { name, lines } of listsIn(path)) lists.push([name.replace(path, "list"), await all(lines)]);
+		for await (const { name, lines } of listsIn(path)) lists.push([name.replace(path, "list"), await collect(lines)]);
 		return lists;
 	}
 
@@ -180,7 +181,7 @@ describe("a file", () => {
 		const path = join(folder, "two.zip");
 		writeFileSync(path, Buffer.from(ZIP, "base64"));
 		const lists: string[][] = [];
-		for await (const { lines } of listsIn(path)) lists.push(await all(lines));
+		for await (const { lines } of listsIn(path)) lists.push(await collect(lines));
 		expect(lists).toEqual([["11,1"], ["23,1"]]);
 	});
 });
