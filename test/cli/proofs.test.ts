@@ -79,6 +79,9 @@ describe("proofs on the command line", () => {
 			expect(existsSync(join(folder, "M4409-2.proof"))).toBe(true);
 		}
 		expect((await gimpsNode("test", "4409", "--proof", dataDir)).code).toBe(0);
+		const unused = join(dataDir, "unused");
+		expect((await gimpsNode("test", "4409", "--proof", `${unused}/`)).code).toBe(0);
+		expect(existsSync(unused)).toBe(false);
 	});
 
 	it("verify accepts a proof of mprime, and prints one line for a file that is not a proof", async () => {

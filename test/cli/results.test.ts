@@ -1,5 +1,5 @@
 // The command results, on databases that a daemon has closed or still writes to.
-import { rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DaemonProcess } from "../end-to-end/daemon-process.ts";
@@ -143,9 +143,11 @@ describe("gimps-node results", () => {
 			stderr: expect.stringMatching(/^gimps-node: there is no database in [^\n]*node-7: [^\n]*--data-dir[^\n]*\n$/),
 		});
 		expect((await absent.ended).code).toBe(1);
+		expect(existsSync(join(folder, "node-7"))).toBe(false);
 		rmSync(join(folder, "node-5001", "identity.pem"));
 		const keyless = await results("--data-dir", folder, "--mine");
 		expect(keyless.stderr).toMatch(/^gimps-node: cannot use the key: [^\n]*\n$/);
+		expect(existsSync(join(folder, "node-5001", "identity.pem"))).toBe(false);
 		await database.close();
 		writeFileSync(
 			join(folder, "node-5001", "ledger.sqlite"),

@@ -71,7 +71,7 @@ describe("the commands test and factor", () => {
 		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(["test", exponent], /iteration \d/);
-		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
 	it("finds a factor, or prints that there is none", async () => {
@@ -125,7 +125,7 @@ describe("the commands test and factor", () => {
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-60000.save");
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
-		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
 	it("saves stage 2 of P-1 when interrupted, and continues it", async () => {
@@ -136,6 +136,6 @@ describe("the commands test and factor", () => {
 		const reached = Number(/.*iteration (\d+)/s.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
 		expect(second.stderr).toContain("stage 2");
-		expect(Number(/iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 });

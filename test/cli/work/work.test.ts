@@ -181,7 +181,7 @@ describe("the command work", () => {
 		const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
 		const again = start([]);
 		await until("it continues", () => /iteration \d/.test(again.stderr()));
-		expect(Number(/iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/continues from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
 		expect(await text()).toBe("PRP=1,2,1257787,-1\n");
 	});
 
