@@ -24,7 +24,7 @@ export interface RunOptions {
 }
 
 /** Returns the arguments that make Node run this script before the program. */
-function preloadArgs(script: string): string[] {
+export function preloadArgs(script: string): string[] {
 	return ["--import", `data:text/javascript,${encodeURIComponent(script)}`];
 }
 

@@ -1,5 +1,5 @@
 // The workers of `gimps-node work`, with a real folder and a fake engine whose computations end when the test says so.
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -82,6 +82,8 @@ describe("the workers of a folder", () => {
 		const { started, running, waiting } = workers.queue;
 		return `${[...running.values()].map(({ number, assignment }) => `${number}: ${assignment.exponent}`).join()} of ${started + waiting.length}`;
 	};
+	/** Locks the list as another program would. A write in the background could overlap with the workers' own lock, and be deleted with it. */
+	const lockWorktodo = (): void => writeFileSync(join(folder, "worktodo.txt.lck"), "");
 	const worktodo = (): Promise<string> => readFile(join(folder, "worktodo.txt"), "utf8");
 	const results = async (): Promise<Record<string, unknown>[]> =>
 		(await readFile(join(folder, "results.json.txt"), "utf8"))
@@ -126,7 +128,7 @@ describe("the workers of a folder", () => {
 		await until("the invalid line is reported", () => logged.some((line) => line.includes("Test=no")));
 		expect(queue()).toBe("1: 13,2: 17 of 4");
 		// While all workers have work, they do not wait for another program that has locked the list.
-		await writeFile(join(folder, "worktodo.txt.lck"), "");
+		lockWorktodo();
 		await writeFile(join(folder, "worktodo.txt"), "Test=13\n");
 		await sleep(3_500);
 		expect(logged.join()).not.toContain("waiting");
@@ -138,7 +140,7 @@ describe("the workers of a folder", () => {
 		await start(["Test=13", "PRP=0,1,2,17,-1", "; mine", "DoubleCheck=N/A,13"]);
 		await untilRunning(13, 17);
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
-		await writeFile(join(folder, "worktodo.txt.lck"), "");
+		lockWorktodo();
 		engine.finish(13);
 		await writeFile(join(folder, "tmp3qz_"), `Test=${ids[0]},13\nPRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
 		await rename(join(folder, "tmp3qz_"), join(folder, "worktodo.txt"));
@@ -296,7 +298,8 @@ describe("the workers of a folder", () => {
 		await writeFile(join(folder, "worktodo.add"), "Test=19\n");
 		await until("the added line is read", () => queue() === "1: 13,2: 17 of 3");
 		isPaused = false;
-		await untilRunning(13, 17);
+		// Each worker has its own timer, so either may resume first.
+		await until("both tests resume", () => String(engine.running.toSorted((a, b) => a - b)) === "13,17");
 		pause();
 		stop.abort(new Error("enough"));
 		await expect(ended).rejects.toThrow("enough");

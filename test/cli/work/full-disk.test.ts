@@ -8,6 +8,18 @@ import { expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { until } from "../../end-to-end/until.ts";
+import { preloadArgs } from "../gimps-node.ts";
+
+/** Blocks the program after it has chosen its proof, until a byte arrives on stdin. Otherwise the short test could end before the disk is full. */
+const BLOCK_BEFORE_TEST = preloadArgs(`
+	import { readSync } from "node:fs";
+	const write = process.stderr.write.bind(process.stderr);
+	process.stderr.write = (text, ...rest) => {
+		const result = write(text, ...rest);
+		if (String(text).includes("a proof of power 3")) readSync(0, Buffer.alloc(1));
+		return result;
+	};
+`);
 
 const obstacle = diskObstacle();
 if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a full disk: ${obstacle}\n`);
@@ -17,15 +29,16 @@ it.skipIf(obstacle !== undefined)("a result waits until there is disk space for 
 	const disk = await SmallDisk.open(folder, 2_048);
 	const [nsenter, ...args] = disk.program;
 	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
-	const child = spawn(nsenter, [...args, "sh", "-ec", script, "sh", process.execPath, CLI, "work"]);
+	const child = spawn(nsenter, [...args, "sh", "-ec", script, "sh", process.execPath, ...BLOCK_BEFORE_TEST, CLI, "work"]);
 	const ended = once(child, "close");
 	let [out, stderr] = ["", ""];
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
 	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 	try {
 		// At this power there are so few residues that all of them fit into memory.
-		await until("the test begins", () => stderr.includes("a proof of power 3"));
+		await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
 		disk.fill();
+		child.stdin.write("\n");
 		await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
 		expect(out).toBe("");
 		disk.empty();
