@@ -39,7 +39,7 @@ export const SHARED_OPTIONS = {
 	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },
 	kernel: { help: `squaring kernel to use: ${KERNEL_CHOICES.join(", ")}`, fallback: "auto", read: parse.oneOf(KERNEL_CHOICES) },
 	memory: {
-		help: "memory for stage 2 of P-1, in MiB; 0 skips stage 2; default: a quarter of this machine's memory",
+		help: "memory for stage 2 of P-1, in MiB; with 0, only stage 1 can run; default: a quarter of this machine's memory",
 		read: parse.integer(0, 16_777_216),
 	},
 	nice: { help: "priority of the compute processes, from 0 (normal) to 19 (lowest)", fallback: "19", read: parse.integer(0, 19) },

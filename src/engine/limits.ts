@@ -32,7 +32,7 @@ export function needsLargerK(exponent: number, bits: number): boolean {
 	return Math.min(bits, exponent / 2) - Math.log2(2 * exponent) > MAX_K_BITS;
 }
 
-/** The maximum for the bound B1 of Pollard's P-1 method. The product of all prime powers up to it has 144 million bits. */
+/** The maximum for the bound B1 of Pollard's P-1 method. The product of the largest power of each prime up to it has 144 million bits. */
 export const MAX_B1 = 10 ** 8;
 /** The maximum for B2, the bound of P-1's second stage. */
 export const MAX_B2 = 10 ** 9;

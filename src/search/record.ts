@@ -23,7 +23,7 @@ export interface ResidueRecord {
 	readonly exponent: number;
 	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(N-1) mod N (GIMPS's "type 1") for PRP. */
 	readonly res64: string;
-	/** The number of bits by which the start value was shifted to the left. With different shifts, two tests hardly ever suffer the same error. */
+	/** The number of bits by which the test held the final residue rotated left. With different shifts, two tests hardly ever suffer the same error. */
 	readonly shift: number;
 	/** Set if the journal's owner checked another key's proof of a PRP test instead of running the test. The shift is then 0. */
 	readonly isByProof?: true;
