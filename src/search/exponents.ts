@@ -101,8 +101,8 @@ const SPLIT = 2 ** 17;
 const NO_REDUCTION_BELOW = 4_096;
 
 /**
- * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless it is a power of two, the base must be at
- * most 100, and base * modulus / 2 below 30 billion.
+ * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless the exponent is a power of two, the base
+ * must be at most 100, and base * modulus / 2 below 30 billion.
  */
 function powerModulo(base: number, exponent: number, modulus: number): number {
 	const inverse = 1 / modulus;

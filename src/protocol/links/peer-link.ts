@@ -15,11 +15,11 @@ export class PeerLink extends Liveness {
 	/** The id of the node at the other end; null until links.ts accepts it, normally from the first valid message. */
 	peer: number | null = null;
 	isOpen = true;
-	/** The peer's version of the messages for sharing the search; null until it announces one in its first HAVE message. */
+	/** The peer's version of the messages for sharing the search; null until its first HAVE message arrives. */
 	version: number | null = null;
 	/** A second link to the same peer, which takes over if this one closes. See duplicate-links.ts. */
 	standby: PeerLink | null = null;
-	/** True if the peer on this link has the same id as that on an earlier link, without a proof, and a PING is still testing whether that link works. */
+	/** True while this link claims the peer id of an earlier link without a proof, and a PING is testing whether the earlier link still works. */
 	isContender = false;
 	/** The number of protocol violations so far. */
 	faults = 0;

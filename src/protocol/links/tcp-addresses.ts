@@ -15,7 +15,7 @@ export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: 30_00
 export const STABLE_LINK_MS = 15_000;
 /** A learned address is given up after this many failures, if its node was never connected. */
 export const MAX_FAILURES = 4;
-/** Any other learned address is given up once its node has been absent for this long. The same time later, the address is tried again. */
+/** Any other learned address is given up once its node has been absent for this long. It is retried after a pause of the same length. */
 export const GIVE_UP_MS = 600_000;
 /** The interval between rotations starts here and doubles each time, so most of them happen while a network forms. */
 const FIRST_ROTATION_INTERVAL_MS = 2_000;

@@ -91,7 +91,7 @@ export class Announcer {
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, dependencies } = this.#journals;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
-		// partner.heads is what the partner is known to have; partner.announcedHeads is what this node has told it about.
+		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this node has told it about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);
 		const wasAnnounced = ({ key, seq }: Journal): boolean => partner.announcedHeads.get(key) >= seq;
 		// The partner may have lost earlier announcements, so some are repeated.

@@ -47,7 +47,7 @@ export class Fetcher {
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
 	readonly rounds = new Throttle(ROUND_TIMING);
-	/** While the database fails, the fetcher requests nothing. */
+	/** While the database is failing, the fetcher requests nothing. */
 	isStorageWorking = true;
 
 	constructor(journals: Journals) {
@@ -94,7 +94,7 @@ export class Fetcher {
 		}
 		this.#queue.add(key);
 		if (this.#queue.size <= MAX_JOURNALS) return;
-		// Drop the oldest keys until they are announced again. Drop many at once, because a Set is slow to find its first entry after many deletions.
+		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a Set is slow to find its first entry after many deletions.
 		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * MAX_JOURNALS)) this.#queue.delete(oldest);
 	}
 

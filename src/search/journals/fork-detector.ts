@@ -29,7 +29,7 @@ export class ForkDetector {
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		if (first !== undefined && first.key === second?.key && first.seq === second.seq) {
-			// Two batches with the same key and number can only answer the request for a proof, which has the number 0.
+			// Two batches with the same key and number are taken as the answer to the request for a proof, which has the number 0.
 			if (this.#markAnswered(from, first.key, 0)) this.#verifyFork(first, second);
 			return [];
 		}

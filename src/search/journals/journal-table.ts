@@ -123,7 +123,7 @@ export class JournalTable {
 		return this.#deleted.get(key) !== Number.POSITIVE_INFINITY;
 	}
 
-	/** Chooses journals to delete to make room: rejected ones, then untrusted ones without and with a confirmed result, each least recently seen first. */
+	/** Chooses journals to delete to make room: rejected ones, then unconfirmed ones, then other untrusted ones. In each group, least recently seen first. */
 	chooseEvictions(newKeys: number, newBytes: number, isConfirmed: (journal: Journal) => boolean): readonly Journal[] {
 		const toFree = (needed: number, max: number): number => (needed <= max ? 0 : needed - max + max * EVICTION_FRACTION);
 		let keysToFree = toFree(this.size + newKeys, MAX_JOURNALS);

@@ -53,7 +53,7 @@ export class Journals {
 		return this.recovery.isGivenUp || this.forks.has(this.table.own.key);
 	}
 
-	/** Whether every partner is known to have all batches of this node's journal. An equal checksum of all trusted journals implies that. */
+	/** Whether every partner has, or was sent, all batches of this node's journal. An equal checksum of all trusted journals implies that. */
 	get isReplicated(): boolean {
 		const { own, checksum } = this.table;
 		return this.partners.active().every((partner) => partner.checksum === checksum || partner.heads.get(own.key) >= own.seq);

@@ -13,7 +13,7 @@ export interface PartnerState extends Partner {
 	/** The latest checksum of all trusted journals that the partner sent, and the latest that it was sent. */
 	checksum?: number | undefined;
 	sentChecksum?: number;
-	/** What the partner has of each journal. */
+	/** What the partner has of each journal, judging by its HAVE messages and by the batches that it was sent. */
 	readonly heads: Heads;
 	/** What this node has announced to the partner. */
 	readonly announcedHeads: Heads;

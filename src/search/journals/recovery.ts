@@ -4,7 +4,7 @@
 import { event } from "../shared/events.ts";
 import type { Journals } from "./journals.ts";
 
-/** The journal counts as complete once it has not grown, and no batch of it has been awaited from a partner, for this long. */
+/** The journal counts as complete after this long without a new batch. Waiting for an announced batch restarts the period. */
 const QUIET_PERIOD_MS = 15_000;
 /** How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time for a batch. */
 const DELIVERY_TIMEOUT_MS = 120_000;

@@ -46,7 +46,7 @@ export class Server {
 		this.serve(now);
 	}
 
-	/** A partner requests one piece at a time of each file that it is fetching. */
+	/** Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a time of each file that it is fetching. */
 	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(from);
 		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) this.#enqueue({ ...requests, pieces: [...requests.pieces, piece] });
