@@ -31,6 +31,8 @@ export class ProofFetcher {
 	readonly #onFailure: (now: number, exponent: number) => void;
 	/** By exponent. A complete download stays here until its proof has been checked. */
 	readonly #downloads = new Map<number, Download>();
+	/** The exponents whose files are being checked, even if their downloads were aborted since. proofs.ts removes each when its verdict arrives. */
+	readonly awaitingVerdict = new Set<number>();
 
 	/** onFailure is called when no partner could deliver a file. */
 	constructor(dependencies: Dependencies, onFailure: (now: number, exponent: number) => void) {
@@ -61,13 +63,14 @@ export class ProofFetcher {
 	onPiece(now: number, from: Partner, { hash, at, bytes = "" }: ProofPiece): void {
 		for (const download of this.#downloads.values()) {
 			const { proof, source } = download;
-			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes) continue;
+			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) continue;
 			const expectedBytes = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
 			if (bytes.length !== base64Length(expectedBytes)) return this.tryNextPartner(now, proof.exponent);
 			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
+			this.awaitingVerdict.add(proof.exponent);
 			return this.#dependencies.emit({ type: "check-proof", exponent: proof.exponent, hash });
 		}
 	}

@@ -112,6 +112,7 @@ export class Proofs {
 
 	/** The engine has checked a downloaded file. Returns the consequences, unless the job has ended, or the file was the wrong one or could not be checked. */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
+		this.fetcher.awaitingVerdict.delete(exponent);
 		const job = this.#jobs.get(exponent);
 		if (job?.offer === undefined) return;
 		const { offer, reason } = job;
@@ -147,6 +148,8 @@ export class Proofs {
 		const waiting = [...this.#jobs].filter(([, job]) => job.offer === undefined);
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		for (const [exponent, { reason }] of waiting) {
+			// The file of an ended job may still be under check. Its verdict must not be taken for that of another key's proof.
+			if (this.fetcher.awaitingVerdict.has(exponent)) continue;
 			const offer = this.#bestOffer(exponent);
 			if (offer === undefined || (reason === "turn" ? this.#isTurnUnnecessary(offer) : this.#isResolvedHere(exponent))) {
 				this.#endJob(exponent);

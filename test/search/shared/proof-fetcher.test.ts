@@ -86,3 +86,16 @@ it("a partial file is deleted if the last partner stops delivering it", () => {
 	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
 	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash });
 });
+
+it("a complete file is checked only once, even if the partner sends a further, empty piece", () => {
+	const outputs: SharedOutput[] = [];
+	const journals = { partners: new Partners(new JournalTable("own")) };
+	const partner = journals.partners.add({ link: 0, peer: 0 });
+	journals.partners.onHave(partner, { heads: [], forks: [] });
+	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, random: () => 0 }, () => {});
+	const { hash } = proof(3);
+	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
+	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });
+	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
+	expect(outputs.filter(({ type }) => type === "check-proof")).toHaveLength(1);
+});

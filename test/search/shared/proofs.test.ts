@@ -1,9 +1,9 @@
 // Tests which proofs of other keys a node fetches in order to check them.
 import { expect, it } from "vitest";
-import type { SharedPayload, Want } from "../../../src/search/payloads.ts";
-import { MAX_JOURNALS } from "../../../src/search/limits.ts";
+import { base64Length, type SharedPayload, type Want } from "../../../src/search/payloads.ts";
+import { MAX_JOURNALS, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import type { SharedInput } from "../../../src/search/shared/events.ts";
+import type { Journal, SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const FROM = 1_000_003;
@@ -86,4 +86,47 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
 		}
 	expect(dropped).toEqual([proof.hash]);
+});
+
+it("the verdict on the proof of a deleted journal is not held against another key", () => {
+	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 60, shareDone: () => 0, isFactor: () => false });
+	search.handle(0, { type: "start", restored: EMPTY_DATABASE });
+	search.handle(0, { type: "loaded" });
+	search.handle(0, { type: "linked", partner });
+	search.handle(0, fromPartner({ msg_type: "HAVE", data: { heads: [], forks: [] } }));
+	const fileBytes = 2 * Math.ceil(FROM / 8) + 60;
+	const offer = (key: string, hash: string): Journal => {
+		const journal = search.journals.admit(0, key)!;
+		const records: WireRecord[] = [
+			[FROM, "R", "A".repeat(16), 1],
+			[FROM, "P", 1, fileBytes, hash],
+		];
+		const batch = { key, seq: 1, prev: "", time: 0, records, sig: "" };
+		search.evidence.addBatch(0, journal, batch);
+		search.proofs.onBatch(0, journal, batch);
+		return journal;
+	};
+	const checkedHashes: string[] = [];
+	/** The partner delivers each piece at once. */
+	const feed = (now: number, input: SharedInput): void => {
+		for (const output of search.handle(now, input)) {
+			if (output.type === "check-proof") checkedHashes.push(output.hash);
+			if (output.type !== "send" || output.payload.msg_type !== "PIECE") continue;
+			const { hash, at } = output.payload.data;
+			const bytes = "x".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, fileBytes - at)));
+			feed(now, fromPartner({ msg_type: "PIECE", data: { hash, at, bytes } }));
+		}
+	};
+	const [falseHash, trueHash] = ["f".repeat(43), "t".repeat(43)];
+	const liar = offer("liar", falseHash);
+	const honest = offer("honest", trueHash);
+	feed(6_000, { type: "timer" });
+	expect(checkedHashes).toEqual([falseHash]);
+	search.proofs.forget([liar]);
+	feed(7_000, { type: "timer" });
+	feed(7_500, { type: "proof-checked", exponent: FROM, verdict: { type: "false" } });
+	expect(honest.trust).toBe("untrusted");
+	feed(8_000, { type: "timer" });
+	expect(checkedHashes).toEqual([falseHash, trueHash]);
 });
