@@ -4,6 +4,7 @@
 import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
+import { isResidueOfPrime } from "../record.ts";
 import { type Checks, exponentsToEvict } from "./checks.ts";
 import { OWN, type Trust } from "./trust.ts";
 
@@ -55,13 +56,15 @@ export class Disputes {
 		this.#dependencies.checks.cancel(exponent, "dispute");
 	}
 
-	/** After some keys were rejected or forgotten, ends the disputes in which the remaining residues of each kind of test agree. */
+	/** After some keys were rejected or forgotten, ends the disputes in which the remaining residues do not contradict each other. */
 	endObsolete(): void {
 		const { knowledge, trust } = this.#dependencies;
 		for (const exponent of this.#byExponent.keys()) {
 			const residues = knowledge.records(exponent).filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
 			const hasConflict = residues.some((a) => residues.some((b) => a.kind === b.kind && a.res64 !== b.res64));
-			if (!hasConflict) this.end(exponent);
+			// Residues of different kinds of test can be compared only in whether they indicate a prime.
+			const primeCount = residues.filter(({ kind, res64 }) => isResidueOfPrime(kind, res64)).length;
+			if (!hasConflict && (primeCount === 0 || primeCount === residues.length)) this.end(exponent);
 		}
 	}
 

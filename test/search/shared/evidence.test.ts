@@ -141,3 +141,14 @@ test.each([
 	node.evidence.disputes.queueChecks(0);
 	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
 });
+
+test("a dispute between two kinds of test about a prime survives the rejection of an unrelated key", () => {
+	const node = new EvidenceUnderTest();
+	node.publish("finder", [contested], "0".repeat(16));
+	const records: WireRecord[] = [[contested, "R", FALSE, 1]];
+	node.evidence.addBatch(0, node.journalOf("liar"), { key: "liar", seq: 1, prev: "", time: 0, records, sig: "" });
+	node.evidence.onFork(node.journalOf("unrelated"));
+	node.evidence.disputes.queueChecks(0);
+	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "prime" });
+	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
+});
