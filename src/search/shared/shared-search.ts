@@ -274,7 +274,7 @@ export class SharedSearch {
 		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: unwritten })));
 		this.#nextTickAt = now;
 		this.journals.start(now);
-		if (lease !== null) this.scheduler.restore(now, lease);
+		if (lease !== null && this.options.workers > 0) this.scheduler.restore(now, lease);
 	}
 
 	// Tests

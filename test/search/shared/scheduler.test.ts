@@ -16,8 +16,8 @@ class Searcher {
 	readonly outputs: SharedOutput[] = [];
 	now = 0;
 
-	constructor(key: string, { secondsPerTest = 15, shareDone = 0, lease = null as StoredLease | null } = {}) {
-		const options = { key, from: 300_000, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	constructor(key: string, { secondsPerTest = 15, shareDone = 0, workers = 1, lease = null as StoredLease | null } = {}) {
+		const options = { key, from: 300_000, to: null, workers, testsAtOnce: workers, doubleCheck: 0 };
 		this.#search = new SharedSearch(options, {
 			random: () => 0.5,
 			sign: () => "",
@@ -146,4 +146,10 @@ it("a block that others hold and never finish is eventually taken, even if a dif
 		KEYS.map((key) => leaseOf(key, 100, [held])),
 	);
 	expect(searcher.blocks).toContain(held);
+});
+
+it("a node that is restarted without workers does not take up its old lease", () => {
+	const lease = { number: 1, cells: new Searcher("own").lowest, until: 60_000 };
+	expect(new Searcher("own", { lease }).blocks).toEqual(lease.cells);
+	expect(new Searcher("own", { lease, workers: 0 }).blocks).toEqual([]);
 });
