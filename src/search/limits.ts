@@ -38,7 +38,7 @@ export const WANT_TIMEOUT_MS = 10_000;
 
 /** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
 export const PROOF_PIECE_BYTES = 24_576;
-/** How many proof files a node fetches or checks at the same time, and how many it sends to one peer. A file is up to 455 MB long. */
+/** How many proof files a node fetches or checks at the same time, and how many requests for pieces it queues for one peer. A file is up to 455 MB. */
 export const MAX_CONCURRENT_PROOFS = 4;
 
 /** A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a new network would run twice as many tests. */

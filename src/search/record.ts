@@ -21,7 +21,7 @@ export type ListedFactor = Pick<FactorRecord, "exponent" | "factor">;
 export interface ResidueRecord {
 	readonly kind: "LL" | "PRP";
 	readonly exponent: number;
-	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(N-1) mod N (GIMPS's "type 1") for PRP. */
+	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(2^p - 2) (GIMPS's "type 1") for PRP. */
 	readonly res64: string;
 	/** The number of bits by which the test held the final residue rotated left. With different shifts, two tests hardly ever suffer the same error. */
 	readonly shift: number;

@@ -17,7 +17,7 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
 /** A test with this much work done is not yielded. Nodes that start together do about as much before they receive each other's leases. */
 const MAX_YIELDED_WORK_SECONDS = 10;
 
-/** Yields the doubly reserved blocks that the other key wins. Returns true if this node keeps any. `oldBlocks`: the other's previous lease. */
+/** Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains. `oldBlocks`: the other's previous lease. */
 export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies, oldBlocks: readonly number[] = []): boolean {
 	const { journals, leases, own } = parts;
 	let keepsAny = false;

@@ -42,7 +42,7 @@ export class Disputes {
 		return trustedCount > 2 ? "many-trusted" : "two-trusted";
 	}
 
-	/** Returns true if the dispute is new or has ceased to be of the kind "untrusted", unless there is no room for it. */
+	/** Records the dispute, if there is room. Returns true if that added it, or changed its kind from "untrusted" to another. */
 	add(now: number, exponent: number, kind: DisputeKind): boolean {
 		const previousKind = this.#byExponent.get(exponent)?.kind;
 		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");

@@ -1,5 +1,5 @@
 // Spreads leases, the signed announcements of which exponents a node is working on, by gossip among partners (peers in the shared search). This node sends
-// its own lease to a few random partners at once. Within rate limits, it verifies the signature of each new lease of another key, and forwards the lease
+// its own lease to a few random partners without delay. Within rate limits, it verifies the signature of each new lease of another key, and forwards the lease
 // once, in a message with others. A new partner that knows few leases is sent all current ones.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";

@@ -118,7 +118,7 @@ export class Leases {
 		if (activeSince < recentSince) return ESTABLISHED_QUOTA + earned;
 		const testMs = 1_000 * this.#secondsPerTest(exponent);
 		if (testMs >= WORK_PER_LEASE_MS) return LONG_TEST_QUOTA + earned;
-		// A node that needs more blocks than this one is faster, and soon earns them with its results.
+		// A faster node than this one needs more blocks, but soon earns them with its results.
 		const base = Math.ceil(WORK_PER_LEASE_MS / testMs);
 		const areResultsDue = now - activeSince >= 2 * BATCH_INTERVAL_MS + testMs;
 		return (areResultsDue ? base : Math.max(base, MIN_INITIAL_QUOTA)) + earned;

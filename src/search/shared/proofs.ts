@@ -110,7 +110,7 @@ export class Proofs {
 		this.#startDownloads(now);
 	}
 
-	/** The engine has checked a downloaded file. Returns the consequences, unless the job has ended, or the file was the wrong one or could not be checked. */
+	/** The engine has checked a downloaded file. Returns the consequences if the verdict decides the job's proof. */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
 		this.fetcher.awaitingVerdict.delete(exponent);
 		const job = this.#jobs.get(exponent);
@@ -231,7 +231,7 @@ export class Proofs {
 		this.fetcher.abort(exponent);
 	}
 
-	/** Once an own proof has been checked, the node that checked it serves it too. Once a factor is known, the file is useless and is deleted. */
+	/** After a double check, this node need not wait for downloads of its proof. Once a factor is known, the file is useless and is deleted. */
 	#forgetOwnProofs(): void {
 		for (const [exponent, { hash }] of this.#ownProofs) {
 			const state = this.#dependencies.evidence.knowledge.state(exponent);

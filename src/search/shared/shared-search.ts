@@ -245,7 +245,7 @@ export class SharedSearch {
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
 		this.#restored = restored;
-		// A node leases blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
+		// A node takes new blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
 			for (const exponent of candidatesAbove(this.#smallDoneUpTo)) {
