@@ -76,8 +76,9 @@ describe("a node", () => {
 		// The node is first stopped before it has any result.
 		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
 		const node = bed.run([...where, ...COMPUTES, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
+		// A pause of ten seconds after each prime of the range would take three minutes, which is longer than logged() waits.
+		await node.logged("range settled");
 		expect(await node.ended).toEqual({ code: 0, signal: null });
-		// With pauses of ten seconds after each of 21 primes the test would exceed its time limit.
 		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
 	});
 
