@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import type { DaemonProcess } from "./daemon-process.ts";
+import { type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { keptBatches } from "./stored-batches.ts";
 import { freePorts } from "./ports.ts";
@@ -30,7 +30,7 @@ describe.skipIf(library === undefined)("a node", () => {
 		const witness = await bed.run(["--port", `${port}`, ...common, "--workers", "0", "--http", "0"]).listening();
 		const env = { LD_PRELOAD: library!, FAKETIME_TIMESTAMP_FILE: clock, FAKETIME_NO_CACHE: "1", FAKETIME_DONT_FAKE_MONOTONIC: "1" };
 		const start = (): Promise<DaemonProcess> =>
-			bed.run(["--port", `${port + 1}`, "--peers", `${port}`, ...common, "--workers", "1"], { env }).listening();
+			bed.run(["--port", `${port + 1}`, "--peers", `${port}`, ...common, "--workers", "1", ...STEADY_SEARCH], { env }).listening();
 		set("+0");
 		let node = await start();
 		const key = String((await node.logged("listening"))["key"]);

@@ -11,9 +11,10 @@ import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-/** Several times as long as the silence after which a peer is evicted. */
-const STALE_AFTER_SECONDS = 2;
-const PAUSE_MS = 7_000;
+/** The silence after which a peer is evicted. A busy machine may stall a process for a second or two. */
+const STALE_AFTER_SECONDS = 4;
+/** Several times as long as that silence. */
+const PAUSE_MS = 12_000;
 const DELAY_MS = 300;
 /** The clocks of the processes may differ by this much. */
 const CLOCKS_DIFFER_MS = 20;
@@ -45,7 +46,11 @@ const heard = async (): Promise<number> => {
 	const states = await Promise.all([0, 1, 2].map((index) => ask<NodeState>(`${first + index}/state`)));
 	return states.flatMap((state) => state.acquaintances).reduce((sum, { messages_received }) => sum + messages_received, 0);
 };
-const underWay = async (): Promise<number> => (await ask<ClusterState>("cluster")).under_way ?? 0;
+const underWay = async (): Promise<number> => {
+	// The cluster adds up what the nodes have reported. Waiting for an answer from each gives a stalled node the time to report.
+	await heard();
+	return (await ask<ClusterState>("cluster")).under_way ?? 0;
+};
 const messagesOf = async (node: number): Promise<MessageEntry[]> =>
 	(await ask<LogEntry[]>(`${node}/message_log`)).filter((entry) => !("error" in entry)) as MessageEntry[];
 
@@ -128,15 +133,21 @@ test("two nodes whose link is cut evict each other, and reconnect when it is res
 
 test("a killed node stays stopped until it is started, and then joins again", async () => {
 	const node = first + 2;
+	await until("it is a peer of the first node", async () => (await peersOf(first)).includes(node));
+	const linesBefore = cluster.log.length;
 	expect(await press(`kill/${node}`)).toBe(200);
-	await cluster.logged("peer evicted", { node: first, peer: node });
+	await until("its process has ended", async () => (await ask<ClusterState>("cluster")).nodes[2]!.pid === null);
+	// On a busy machine the log may contain an earlier eviction of the same node.
+	await until("the first node has evicted it", () =>
+		cluster.log.slice(linesBefore).some((line) => line.msg === "peer evicted" && line.node === first && line["peer"] === node),
+	);
 	expect(await press(`kill/${node}`)).toBe(409);
 	expect((await ask<ClusterState>("cluster")).nodes[2]).toEqual({ id: node, pid: null, starts_at: null, ended_at: expect.any(Number) });
 	await press("delay/100");
 	expect(await press(`start/${node}`)).toBe(200);
 	await until("it is back", async () => (await peersOf(node)).length === 2);
 	expect(await press(`start/${node}`)).toBe(409);
-	expect(cluster.stderr).toContain(`node ${node}: started again, pid`);
+	await until("the cluster reports the restart", () => cluster.stderr.includes(`node ${node}: started again, pid`));
 });
 
 test("a new node joins, receives a test broadcast from others, and the dashboard shows its path", async () => {

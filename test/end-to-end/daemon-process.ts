@@ -13,6 +13,9 @@ export const CLI = `${ROOT}dist/cli/main.js`;
 /** Options for short periods. The timeout for silent peers stays long, because a busy machine may suspend a process for some seconds. */
 export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict-every", "0.1"] as const;
 
+/** Options for a search that never ends. At the default priority it would starve while other tests run; unthrottled, it would slow them down. */
+export const STEADY_SEARCH = ["--nice", "0", "--throttle", "25"] as const;
+
 export interface LogLine {
 	readonly level: string;
 	readonly time: string;

@@ -59,7 +59,8 @@ test("a node without peers that lost its database continues with a new key, and 
 	const port = await freePorts();
 	const folder = bed.folder();
 	const own = join(folder, `node-${port}`);
-	const options = ["--port", String(port), "--data-dir", folder, "--workers", "1", "--from", "20000", "--to", "20100", "--exit-when-done"];
+	const search = ["--workers", "1", "--nice", "0", "--from", "20000", "--to", "20100", "--exit-when-done"];
+	const options = ["--port", String(port), "--data-dir", folder, ...search];
 	expect(await bed.run(options).ended).toMatchObject({ code: 0 });
 	const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
 	const keyFile = readFileSync(join(own, first!), "utf8");

@@ -20,14 +20,16 @@ function children(of: DaemonProcess): number[] {
 	return HAS_PROC ? descendants(of.pid) : [];
 }
 
-/** Starts a cluster of two nodes, and waits until they have found a prime, so that their compute processes are running. */
+/** Starts a cluster of two nodes, and waits until both listen and one has found a prime, so that a compute process is running. */
 async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
-	const args = ["--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
+	const port = await freePorts(2);
+	const args = ["--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", bed.folder()];
 	const started = bed.run(["cluster", ...args, "--generate-every", "0.3", "--throttle", "25", "--nice", "0"], options);
 	await until("the dashboard is up", () => {
 		if (started.hasEnded) throw new Error(started.stderr);
 		return started.stderr.includes("dashboard: ");
 	});
+	for (const node of [port, port + 1]) await started.logged("listening", { node });
 	await started.logged("prime found");
 	return started;
 }

@@ -5,8 +5,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { DatabaseReader } from "../../src/storage/reader.ts";
-import type { DaemonProcess } from "./daemon-process.ts";
-import { CLI } from "./daemon-process.ts";
+import { CLI, type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { SmallDisk, diskObstacle } from "./small-disk.ts";
@@ -103,7 +102,7 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 	});
 });
 
-const COMMON = ["--generate-every", "0", "--http", "0", "--from", "20000"];
+const COMMON = ["--generate-every", "0", "--http", "0", "--from", "20000", ...STEADY_SEARCH];
 
 function batchesIn(folder: string): string[] {
 	const reader = new DatabaseReader(folder);

@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
+import { STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 import { keptBatches } from "./stored-batches.ts";
@@ -27,7 +28,7 @@ test("a node that is killed again and again keeps its identity and everything th
 	const witness = await bed.run(["--port", String(port), ...common, "--workers", "0", "--http", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
 	const start = async (): Promise<ReturnType<TestBed["run"]>> =>
-		bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]).listening();
+		bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1", ...STEADY_SEARCH]).listening();
 	let victim = await start();
 	const key = String((await victim.logged("listening"))["key"]);
 	for (let kill = 0; kill < KILLS; kill++) {

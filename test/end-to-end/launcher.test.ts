@@ -36,7 +36,7 @@ const program = [oldNode ?? "", `${ROOT}bin/gimps-node.js`] as const;
 
 async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	const port = String(await freePorts());
-	const args = ["--port", port, "--data-dir", bed.folder(), "--generate-every", "0.3"];
+	const args = ["--port", port, "--data-dir", bed.folder(), "--generate-every", "0.3", "--nice", "0"];
 	const launcher = bed.run(args, { program, tied: false });
 	await launcher.logged("prime found");
 	return { launcher, pids: HAS_PROC ? descendants(launcher.pid) : [] };

@@ -24,7 +24,7 @@ const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as
 
 test.skipIf(obstacle !== undefined)("runs a cluster with its page", async () => {
 	const args = ["cluster", "--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
-	const cluster = bed.run(args, { program, tied: false });
+	const cluster = bed.run([...args, "--nice", "0"], { program, tied: false });
 	await cluster.logged("prime found");
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
 	const page = await (await fetch(`${url}/`)).text();

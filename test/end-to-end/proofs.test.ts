@@ -15,7 +15,7 @@ afterEach(() => bed.close());
 
 function start(folder: string, port: number, more: readonly string[]): DaemonProcess {
 	const common = ["--data-dir", folder, "--generate-every", "0", "--prove-above", "0", "--kind", "prp", "--double-check", "0"];
-	return bed.run(["--port", String(port), ...common, ...RANGE, ...more]);
+	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more]);
 }
 
 test("a proof that another node has checked counts as a second test, and both nodes can send it to others", async () => {

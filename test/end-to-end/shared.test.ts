@@ -67,7 +67,7 @@ function names(batches: readonly Batch[]): string[] {
 
 test("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
 	const port = await freePorts(2);
-	const range = ["--data-dir", bed.folder(), "--from", "9000", "--to", "9300", "--generate-every", "0", "--http", "0"];
+	const range = ["--data-dir", bed.folder(), "--from", "9000", "--to", "9300", "--nice", "0", "--generate-every", "0", "--http", "0"];
 	const watch = (more: readonly string[] = []): DaemonProcess =>
 		bed.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
 	await bed.run(["--port", String(port), ...range]).logged("range settled");
