@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import type { NodeState } from "../../src/http/contract.ts";
 import { QUICK, CLI, type DaemonProcess } from "./daemon-process.ts";
 import type { TestBed } from "./test-bed.ts";
-import { Asker, NetworkLab } from "./network-lab.ts";
+import { HttpClient, NetworkLab } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 export const PORT = 5_001;
@@ -17,7 +17,7 @@ export class AttackLab {
 	readonly #lab: NetworkLab;
 	readonly #hostsFile: string;
 	readonly #bed: Pick<TestBed, "folder" | "run">;
-	readonly #askers = new Map<string, Asker>();
+	readonly #clients = new Map<string, HttpClient>();
 
 	/** Hosts have the addresses 10.77.0.1 and so on, in this order. */
 	static async open(bed: Pick<TestBed, "folder" | "run">, hosts: readonly string[]): Promise<AttackLab> {
@@ -31,7 +31,7 @@ export class AttackLab {
 		this.#bed = bed;
 	}
 
-	/** Starts a node with short periods on this host, which all other hosts can reach. */
+	/** Starts a node with short intervals on this host, which all other hosts can reach. */
 	async node(host: string, args: readonly string[] = [], program: readonly string[] = [process.execPath, CLI]): Promise<DaemonProcess> {
 		const fixed = [
 			"--host",
@@ -51,10 +51,10 @@ export class AttackLab {
 		return this.#bed.run([...defaults, ...args], { tied: false, program: inside }).listening();
 	}
 
-	/** Runs a JavaScript program on this host. It reports to the test with say(object). */
+	/** Runs a JavaScript program on this host. It reports to the test with report(object). */
 	program(host: string, source: string): Program {
 		const [file, ...args] = this.#lab.on(host);
-		return new Program(spawn(file, [...args, process.execPath, "-e", `${SAY}${source}`], { stdio: ["pipe", "pipe", "inherit"] }));
+		return new Program(spawn(file, [...args, process.execPath, "-e", `${PRELUDE}${source}`], { stdio: ["pipe", "pipe", "inherit"] }));
 	}
 
 	run(host: string, command: readonly string[]): void {
@@ -68,7 +68,7 @@ export class AttackLab {
 		appendFileSync(this.#hostsFile, `${address} ${name}\n`);
 	}
 
-	/** Gives the host this number of further addresses in the network. */
+	/** Gives the host `count` more addresses in the network. */
 	addresses(host: string, count: number, from = 100): string[] {
 		const all = Array.from({ length: count }, (_, index) => `10.77.0.${from + index}`);
 		for (const address of all) this.run(host, ["ip", "address", "add", `${address}/24`, "dev", "eth0"]);
@@ -76,13 +76,13 @@ export class AttackLab {
 	}
 
 	state(host: string): Promise<NodeState> {
-		return this.#asker(host).json(`http://127.0.0.1:${HTTP}/state`);
+		return this.#client(host).json(`http://127.0.0.1:${HTTP}/state`);
 	}
 
-	#asker(host: string): Asker {
-		let asker = this.#askers.get(host);
-		if (asker === undefined) this.#askers.set(host, (asker = new Asker(this.#lab.on(host))));
-		return asker;
+	#client(host: string): HttpClient {
+		let client = this.#clients.get(host);
+		if (client === undefined) this.#clients.set(host, (client = new HttpClient(this.#lab.on(host))));
+		return client;
 	}
 
 	close(): Promise<void> {
@@ -91,27 +91,27 @@ export class AttackLab {
 }
 
 export class Program {
-	readonly said: Readonly<Record<string, unknown>>[] = [];
+	readonly reports: Readonly<Record<string, unknown>>[] = [];
 	readonly #process: ChildProcess;
 
 	constructor(started: ChildProcess) {
 		this.#process = started;
-		createInterface({ input: started.stdout! }).on("line", (line) => this.said.push(JSON.parse(line)));
+		createInterface({ input: started.stdout! }).on("line", (line) => this.reports.push(JSON.parse(line)));
 	}
 
 	end(): void {
 		this.#process.stdin!.end();
 	}
 
-	until(what: string, condition: () => boolean, patienceMs?: number): Promise<true> {
-		return until(what, () => condition() || (this.#process.exitCode !== null && Promise.reject(new Error("it ended"))), patienceMs);
+	until(what: string, condition: () => boolean, timeoutMs?: number): Promise<true> {
+		return until(what, () => condition() || (this.#process.exitCode !== null && Promise.reject(new Error("it ended"))), timeoutMs);
 	}
 }
 
 /** The beginning of every program. It ends when the test closes its input. */
-const SAY = `const net = require("node:net");
+const PRELUDE = `const net = require("node:net");
 process.stdin.resume().on("end", () => process.exit());
-const say = (what) => console.log(JSON.stringify(what));
+const report = (what) => console.log(JSON.stringify(what));
 const message = (msg_type, id, fields) => JSON.stringify({ msg_type, msg_id: message.next++, msg_forwarder: id, msg_originator: id, ttl: 0, data: null, ...fields }) + "\\n";
 message.next = Date.now();
 `;

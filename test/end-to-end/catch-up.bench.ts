@@ -18,22 +18,22 @@ const [, , recordsEach = "500"] = process.argv;
 const BATCHES = RECORDS / Number(recordsEach);
 
 /** Sends ten PINGs per second, and records how long each answer took. */
-class Asker {
+class Pinger {
 	readonly latenciesMs: number[] = [];
 	readonly #peer: PlainPeer;
-	isOn = true;
+	isRunning = true;
 
 	constructor(peer: PlainPeer) {
 		this.#peer = peer;
-		void this.#ask();
+		void this.#run();
 	}
 
-	async #ask(): Promise<void> {
-		while (this.isOn) {
+	async #run(): Promise<void> {
+		while (this.isRunning) {
 			const started = performance.now();
 			const before = this.#peer.received.length;
 			this.#peer.send("PING");
-			while (this.isOn && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) await sleep(1);
+			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) await sleep(1);
 			this.latenciesMs.push(performance.now() - started);
 			await sleep(100);
 		}
@@ -53,16 +53,16 @@ try {
 	const port = await freePorts(2);
 	const full = join(folder, `node-${port}`);
 	mkdirSync(full);
-	const ledger = await openNodeDatabase({ folder: full, onReport: (line) => console.log(line) });
+	const source = await openNodeDatabase({ folder: full, onReport: (line) => console.log(line) });
 	const primes = primesBetween(5_000, 17_000_000).slice(0, RECORDS);
 	for (let journal = 0, at = 0; journal < JOURNALS; journal++) {
 		const maker = new JournalMaker();
 		const batches = Array.from({ length: BATCHES / JOURNALS }, () =>
 			maker.batch(primes.slice(at, (at += Number(recordsEach))).map(residue)),
 		);
-		await ledger.write({ batches }, { durable: false });
+		await source.write({ batches }, { durable: false });
 	}
-	await ledger.close();
+	await source.close();
 	const common = ["--data-dir", folder, "--workers", "0", "--http", "0"];
 	const start = (own: number, peers: readonly string[]): Promise<DaemonProcess> => {
 		const node = new DaemonProcess(["--port", String(own), ...common, ...peers]);
@@ -74,19 +74,19 @@ try {
 	console.log(`a start with a million records: ${Math.round(performance.now() - started)} ms to listening`);
 	await start(port + 1, ["--peers", String(port)]);
 	const begun = performance.now();
-	const askers = [new Asker(await PlainPeer.dial(port, 5_998)), new Asker(await PlainPeer.dial(port + 1, 5_999))];
+	const pingers = [new Pinger(await PlainPeer.dial(port, 5_998)), new Pinger(await PlainPeer.dial(port + 1, 5_999))];
 	const database = new DatabaseSync(join(folder, `node-${port + 1}`, "ledger.sqlite"), { readOnly: true });
 	const counted = (): number => Number(database.prepare("SELECT count(*) AS pages FROM pages").get()?.["pages"]);
-	let taken = 0;
-	while (taken < BATCHES && performance.now() - begun < 180_000) {
+	let received = 0;
+	while (received < BATCHES && performance.now() - begun < 180_000) {
 		await sleep(250);
-		taken = counted();
+		received = counted();
 	}
-	console.log(`${taken} of ${BATCHES} pages of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
-	for (const asker of askers) asker.isOn = false;
+	console.log(`${received} of ${BATCHES} batches of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
+	for (const pinger of pingers) pinger.isRunning = false;
 	await sleep(200);
 	database.close();
-	console.log(`who gives: ${askers[0]?.summary}\nwho takes: ${askers[1]?.summary}`);
+	console.log(`sender: ${pingers[0]?.summary}\nreceiver: ${pingers[1]?.summary}`);
 } finally {
 	for (const node of processes) await node.end("SIGTERM");
 	rmSync(folder, { recursive: true });

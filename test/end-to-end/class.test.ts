@@ -7,12 +7,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
 import type { Find } from "../../src/http/finds.ts";
 import { CLI, DaemonProcess } from "./daemon-process.ts";
-import { Asker, labObstacle, NetworkLab } from "./network-lab.ts";
+import { HttpClient, labSkipReason, NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
 
-const obstacle = labObstacle();
-if (obstacle !== undefined) process.stderr.write(`the test of a class is left out: ${obstacle}\n`);
+const skipReason = labSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: a class on several machines, because ${skipReason}\n`);
 const STUDENTS = ["anna", "ben", "clara"];
 /** Longer than the restart of the teacher's program takes. */
 const WAIT_SECONDS = "20";
@@ -27,11 +27,11 @@ const on = (host: string, args: readonly string[]): DaemonProcess => {
 	return started;
 };
 
-/** The process id of the command itself, because the command that enters its network namespace does not forward signals. */
+/** Sends SIGINT to gimps-node itself, because the command that enters its network namespace does not forward signals. */
 const interrupt = ({ pid }: DaemonProcess): void => void process.kill(descendants(pid)[0]!, "SIGINT");
 
 beforeAll(async () => {
-	if (obstacle !== undefined) return;
+	if (skipReason !== undefined) return;
 	folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
 	lab = await NetworkLab.open(["teacher", ...STUDENTS], join(folder, "hosts"));
 });
@@ -42,8 +42,8 @@ afterAll(async () => {
 	if (folder !== undefined) await rm(folder, { recursive: true, force: true });
 });
 
-test.skipIf(obstacle !== undefined)(
-	"three machines join with the printed command, get different numbers, and receive each other's test messages",
+test.skipIf(skipReason !== undefined)(
+	"three machines join with the printed command, get different numbers, and rejoin after they or the teacher have restarted",
 	async () => {
 		const teach = (): DaemonProcess => on("teacher", ["class", "--data-dir", join(folder, "class")]);
 		let teacher = teach();
@@ -52,8 +52,8 @@ test.skipIf(obstacle !== undefined)(
 		const enter = (host: string): DaemonProcess =>
 			on(host, [...line.split(" "), "--name", host === "clara" ? "ben" : host, "--wait", WAIT_SECONDS, "--", ...PROGRAM.split(" ")]);
 		const students = STUDENTS.map(enter);
-		const asker = new Asker(lab.on("teacher"));
-		const ask = <T>(path: string): Promise<T> => asker.json<T>(`http://127.0.0.1:8080/${path}`);
+		const client = new HttpClient(lab.on("teacher"));
+		const ask = <T>(path: string): Promise<T> => client.json<T>(`http://127.0.0.1:8080/${path}`);
 		const lesson = await until("all three are there", async () => {
 			const state = await ask<ClusterState>("cluster");
 			return state.lesson?.students.length === 3 && state.lesson;
@@ -63,7 +63,7 @@ test.skipIf(obstacle !== undefined)(
 		await until("the judge passes level 1", async () =>
 			(await ask<ClusterState>("cluster")).lesson!.students.every(({ level }) => level >= 1),
 		);
-		await until("a prime of the page's own list is no find of a student", async () => (await ask<Find[]>("nodes/finds")).length === 0);
+		await until("the page lists no finds", async () => (await ask<Find[]>("nodes/finds")).length === 0);
 		// A student who leaves and returns gets the same number again.
 		const [anna] = lesson.students.filter(({ name }) => name === "anna");
 		interrupt(students[0]!);

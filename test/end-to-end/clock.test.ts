@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
-import { keptBatches } from "./stored-batches.ts";
+import { storedBatches } from "./stored-batches.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
@@ -34,17 +34,17 @@ describe.skipIf(library === undefined)("a node", () => {
 		set("+0");
 		let node = await start();
 		const key = String((await node.logged("listening"))["key"]);
-		const told = (): number => keptBatches(join(folder, `node-${port}`), key).length;
-		const goesOn = (offset: string): Promise<true> => {
-			const before = told();
-			return until(`it tells more at ${offset}`, () => told() > before, 60_000);
+		const published = (): number => storedBatches(join(folder, `node-${port}`), key).length;
+		const untilNextBatch = (offset: string): Promise<true> => {
+			const before = published();
+			return until(`it publishes another batch at ${offset}`, () => published() > before, 60_000);
 		};
 		set("+400d");
-		await goesOn("+400d");
+		await untilNextBatch("+400d");
 		await node.end("SIGKILL");
 		set("-9000d");
 		node = await start();
-		await goesOn("-9000d");
+		await untilNextBatch("-9000d");
 		expect((await node.logged("listening"))["key"]).toBe(key);
 		const bad = ["peer evicted", "key forked", "page refused", "banned", "fault"];
 		for (const { log } of [witness, node]) expect(log.filter(({ level, msg }) => level === "error" || bad.includes(msg))).toEqual([]);

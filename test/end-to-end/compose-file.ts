@@ -26,7 +26,7 @@ export function readComposeFile(): ComposeFile {
 
 export interface Image {
 	readonly entrypoint: readonly string[];
-	/** Quotes an argument for a shell. */
+	/** The shell command of HEALTHCHECK. */
 	readonly health: string;
 	readonly user: string;
 	readonly environment: Readonly<Record<string, string>>;

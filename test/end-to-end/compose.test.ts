@@ -9,7 +9,7 @@ import type { NodeState } from "../../src/http/contract.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "./compose-file.ts";
 import { ROOT, type DaemonProcess } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
-import { Asker, labObstacle, NetworkLab } from "./network-lab.ts";
+import { HttpClient, labSkipReason, NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
 
@@ -36,7 +36,7 @@ describe("docker-compose.yml", () => {
 		}
 	});
 
-	test("keeps each node healthy, restarted, and its data", () => {
+	test("gives each node a health check, a restart policy and a volume", () => {
 		for (const [name, service] of Object.entries(services)) {
 			expect(service).toMatchObject({ init: true, restart: "unless-stopped", stop_grace_period: expect.any(String), user: image.user });
 			expect(service.healthcheck.test[0]).toBe("CMD");
@@ -49,6 +49,7 @@ describe("docker-compose.yml", () => {
 	});
 });
 
+// The health check passes at once for commands without an HTTP server ("healthy"), and otherwise sends a request ("asked").
 describe("the image", () => {
 	test.each([
 		["node /usr/local/bin/gimps-node work --dir /data", "healthy"],
@@ -64,10 +65,10 @@ describe("the image", () => {
 	});
 });
 
-const obstacle = labObstacle() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
-if (obstacle !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, because ${obstacle}\n`);
+const skipReason = labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
+if (skipReason !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, because ${skipReason}\n`);
 
-describe.skipIf(obstacle !== undefined)("the composed nodes on a network of their own", () => {
+describe.skipIf(skipReason !== undefined)("the composed nodes on a network of their own", () => {
 	const bed = new TestBed();
 	let lab: NetworkLab | undefined;
 	afterAll(async () => {
@@ -81,7 +82,7 @@ describe.skipIf(obstacle !== undefined)("the composed nodes on a network of thei
 		const folder = bed.folder();
 		lab = await NetworkLab.open(names, join(folder, "hosts"));
 		const hosts = names.map((name) => new Host(name, services[name]!, { lab: lab!, bed }));
-		await whole(hosts);
+		await untilConverged(hosts);
 		for (const host of hosts) expect(host.health(), host.name).toEqual({ status: 0, stderr: "" });
 		// The page of the first node shows all of them.
 		for (const { id } of hosts) expect(await hosts[0]!.stateOf(id)).toMatchObject({ id, awake: true });
@@ -101,7 +102,7 @@ describe.skipIf(obstacle !== undefined)("the composed nodes on a network of thei
 		expect(await cutOff.peers()).toEqual([]);
 
 		lab.heal(cutOff.name);
-		await whole(hosts);
+		await untilConverged(hosts);
 		for (const { daemon } of hosts) expect(daemon.log.filter(({ level }) => level === "error")).toEqual([]);
 
 		expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual(hosts.map(() => "node stopped"));
@@ -113,7 +114,7 @@ class Host {
 	readonly name: string;
 	readonly id: number;
 	readonly daemon: DaemonProcess;
-	readonly #asker: Asker;
+	readonly #client: HttpClient;
 	readonly #health: readonly string[];
 	readonly #on: readonly [string, ...string[]];
 	readonly #http: string;
@@ -122,26 +123,26 @@ class Host {
 	constructor(name: string, service: Service, { lab, bed }: { readonly lab: NetworkLab; readonly bed: TestBed }) {
 		const target = service.volumes[0]!.split(":")[1]!;
 		const data = bed.folder();
-		const here = (text: string): string => (text === target ? data : text);
-		const command = commandOf(service).map(here);
-		const environment = Object.entries({ ...image.environment, ...service.environment }).map(([key, text]) => [key, here(text)]);
+		const localPath = (text: string): string => (text === target ? data : text);
+		const command = commandOf(service).map(localPath);
+		const environment = Object.entries({ ...image.environment, ...service.environment }).map(([key, text]) => [key, localPath(text)]);
 		const env = Object.fromEntries(environment) as Record<string, string>;
 		this.name = name;
 		this.id = Number(command[command.indexOf("--port") + 1]);
 		this.#http = command[command.indexOf("--http") + 1]!;
 		this.#on = lab.on(name);
 		this.daemon = bed.run(command, { tied: false, env, program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`] });
-		this.#asker = new Asker(this.#on);
+		this.#client = new HttpClient(this.#on);
 		this.#health = service.healthcheck.test.slice(1);
 	}
 
 	state(): Promise<NodeState> {
-		return this.#asker.json(`http://127.0.0.1:${this.#http}/state`);
+		return this.#client.json(`http://127.0.0.1:${this.#http}/state`);
 	}
 
 	/** Reads the state of another node through this node's page. */
 	stateOf(id: number): Promise<NodeState> {
-		return this.#asker.json(`http://127.0.0.1:${this.#http}/${id}/state`);
+		return this.#client.json(`http://127.0.0.1:${this.#http}/${id}/state`);
 	}
 
 	async peers(): Promise<number[]> {
@@ -164,9 +165,9 @@ class Host {
 	}
 }
 
-/** Whether each node lists the three others, and all have the same largest prime and finder. */
-function whole(hosts: readonly Host[]): Promise<true> {
-	return until("all list all and agree", async () => {
+/** Waits until each node lists the three others, and all have the same largest prime and finder. */
+function untilConverged(hosts: readonly Host[]): Promise<true> {
+	return until("all nodes list each other and agree", async () => {
 		const states = await Promise.all(hosts.map((host) => host.state()));
 		const ids = hosts.map(({ id }) => id);
 		for (const { id, peers } of states) expect(Object.keys(peers).map(Number)).toEqual(ids.filter((other) => other !== id));

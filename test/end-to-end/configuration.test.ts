@@ -37,7 +37,7 @@ test("the command line has precedence over the environment, then the file, then 
 	expect(new Set(node.log.map(({ node: id }) => id))).toEqual(new Set([70_000]));
 });
 
-test("--config has precedence over its variable, and the file can contain numbers, texts and lists", async () => {
+test("--config has precedence over its variable, and the file can contain numbers, strings and lists", async () => {
 	const port = await freePorts();
 	const env = { GIMPS_NODE_CONFIG: configFile("other.json", { name: "of the other file" }) };
 	const config = configFile("one.json", {

@@ -1,5 +1,5 @@
 // Runs gimps-node as a real process for tests, with access to its output, its HTTP API and signals.
-// Keeps its whole output. The process never outlives the test, even if that is killed.
+// By default the process never outlives the test, even if the test is killed.
 import { spawn, type ChildProcess } from "node:child_process";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,7 @@ export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The built program, which `npm test` updates first. */
 export const CLI = `${ROOT}dist/cli/main.js`;
 
-/** Options for short periods. The timeout for silent peers stays long, because a busy machine may suspend a process for some seconds. */
+/** Options for short intervals. The timeout for silent peers stays long, because a busy machine may suspend a process for some seconds. */
 export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict-every", "0.1"] as const;
 
 /** Options for a search that never ends. At the default priority it would starve while other tests run; unthrottled, it would slow them down. */
@@ -32,10 +32,10 @@ export interface Ended {
 export interface ProcessOptions {
 	/** Further environment variables. Those that are options of a node are removed from the test's own environment. */
 	readonly env?: Readonly<Record<string, string>>;
-	/** Whether the process ends together with the test. Otherwise it runs in its own session, like a command in a terminal. */
+	/** Whether the process is tied to the test by an IPC channel, and so ends with it. Otherwise it runs in its own session, like a command in a terminal. */
 	readonly tied?: boolean;
 	/** Whether the test writes to its stdin. */
-	readonly isTypedInto?: boolean;
+	readonly hasStdin?: boolean;
 	/** Another program, with its first arguments, instead of gimps-node. */
 	readonly program?: readonly [string, ...string[]];
 }
@@ -49,17 +49,17 @@ export class DaemonProcess {
 
 	constructor(
 		args: readonly string[],
-		{ env = {}, tied = true, isTypedInto = false, program = [process.execPath, CLI] }: ProcessOptions = {},
+		{ env = {}, tied = true, hasStdin = false, program = [process.execPath, CLI] }: ProcessOptions = {},
 	) {
 		const [file, ...first] = program;
 		this.child = spawn(file, [...first, ...args], {
-			stdio: [isTypedInto ? "pipe" : "ignore", "pipe", "pipe", ...(tied ? ["ipc" as const] : [])],
+			stdio: [hasStdin ? "pipe" : "ignore", "pipe", "pipe", ...(tied ? ["ipc" as const] : [])],
 			env: { ...plainEnvironment(), ...env },
 			detached: !tied,
 		});
 		this.child.stdout!.setEncoding("utf8").on("data", (text: string) => (this.stdout += text));
 		this.child.stderr!.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
-		// At this point the whole output was read. The event "close" is missing if the process was disconnected.
+		// `ended` also waits until the whole output has been read. The event "close" cannot be used: it does not fire after disconnect().
 		const read = [this.child.stdout!, this.child.stderr!].map((stream) => finished(stream).catch(() => undefined));
 		const exit = new Promise<Ended>((resolve, reject) => {
 			this.child.once("error", reject).once("exit", (code, signal) => resolve({ code, signal }));
@@ -83,14 +83,14 @@ export class DaemonProcess {
 
 	/** Waits for the first log line with this text and these fields. */
 	logged(msg: string, fields: Readonly<Record<string, unknown>> = {}): Promise<LogLine> {
-		return until(`the log says "${msg}" ${JSON.stringify(fields)}`, () => {
+		return until(`the log contains "${msg}" ${JSON.stringify(fields)}`, () => {
 			const found = this.log.find((line) => line.msg === msg && Object.entries(fields).every(([name, value]) => line[name] === value));
 			if (found === undefined && this.hasEnded) throw new Error(`it ended; stderr: ${this.stderr}`);
 			return found;
 		});
 	}
 
-	/** Resolves when the node listens. Rejects with the end of its output if it has ended. */
+	/** Resolves when the node listens. Rejects with its stderr if it has ended. */
 	async listening(): Promise<this> {
 		await Promise.race([
 			this.logged("listening"),
@@ -104,7 +104,7 @@ export class DaemonProcess {
 	/** The URL of its HTTP server. */
 	get url(): string {
 		const url = this.log.find((line) => line.msg === "listening")?.["http"];
-		if (typeof url !== "string") throw new Error("the node has no HTTP side");
+		if (typeof url !== "string") throw new Error("the node has no HTTP server");
 		return url;
 	}
 

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import type { DaemonProcess } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { keptBatches } from "./stored-batches.ts";
+import { storedBatches } from "./stored-batches.ts";
 import { until } from "./until.ts";
 
 const bed = new TestBed();
@@ -28,31 +28,31 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	const start = (): DaemonProcess => bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
 	const victim = await start().listening();
 	const key = String((await victim.logged("listening"))["key"]);
-	await until("its witness has a page of it", () => keptBatches(witnessFolder, key).length > 0);
+	await until("the witness has one of its batches", () => storedBatches(witnessFolder, key).length > 0);
 	await victim.end("SIGKILL");
-	const told = keptBatches(witnessFolder, key);
+	const published = storedBatches(witnessFolder, key);
 
 	for (const file of files(victimFolder).filter((name) => name.includes("/tests/"))) writeFileSync(file, "garbage");
-	const ledger = join(victimFolder, "ledger.sqlite");
+	const database = join(victimFolder, "ledger.sqlite");
 	// The latest data is in the write-ahead log. Without that and the header the database cannot be read.
-	writeFileSync(`${ledger}-wal`, "");
-	truncateSync(ledger, 100);
+	writeFileSync(`${database}-wal`, "");
+	truncateSync(database, 100);
 	const again = start();
 	expect(await again.logged("listening")).toMatchObject({ key });
 	expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
-	await until("it has its own journal back, and writes on", () => keptBatches(victimFolder, key).length > told.length);
-	expect(keptBatches(victimFolder, key).slice(0, told.length)).toEqual(told);
+	await until("it has its own journal back, and signs more batches", () => storedBatches(victimFolder, key).length > published.length);
+	expect(storedBatches(victimFolder, key).slice(0, published.length)).toEqual(published);
 	expect(again.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 	await again.end("SIGTERM");
 
 	const identity = join(victimFolder, "identity.pem");
-	const cut = readFileSync(identity, "utf8").slice(0, 60);
-	writeFileSync(identity, cut);
+	const truncated = readFileSync(identity, "utf8").slice(0, 60);
+	writeFileSync(identity, truncated);
 	const keyless = start();
 	expect(await keyless.ended).toMatchObject({ code: 1 });
-	const cure = "restore it from a backup, or move it away to continue with a new key";
-	expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${cure}\n`);
-	expect(readFileSync(identity, "utf8")).toBe(cut);
+	const remedy = "restore it from a backup, or move it away to continue with a new key";
+	expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${remedy}\n`);
+	expect(readFileSync(identity, "utf8")).toBe(truncated);
 });
 
 test("a node without peers that lost its database continues with a new key, and completes its range", { tags: ["long"] }, async () => {
@@ -69,7 +69,7 @@ test("a node without peers that lost its database continues with a new key, and 
 	expect(await again.ended).toMatchObject({ code: 0 });
 	const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
 	expect(after).not.toBe(before);
-	expect(keptBatches(own, after!)).not.toEqual([]);
-	const aside = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
-	expect(readFileSync(join(own, aside!), "utf8")).toBe(keyFile);
+	expect(storedBatches(own, after!)).not.toEqual([]);
+	const oldKeyFile = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
+	expect(readFileSync(join(own, oldKeyFile!), "utf8")).toBe(keyFile);
 });

@@ -6,17 +6,17 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { AttackLab } from "./attack-lab.ts";
 import { DaemonProcess, ROOT } from "./daemon-process.ts";
-import { asText, FLOODS, serviceUnder } from "./flood.ts";
-import { labObstacle } from "./network-lab.ts";
+import { formatMeasurement, FLOODS, measureUnderFlood } from "./flood.ts";
+import { labSkipReason } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 /** From this exponent on all tests use squarings of the same length for minutes. Before that the speed varies, because the node measures its kernels. */
 const SEARCH = ["--workers", "1", "--from", "300000", "--generate-every", "10"];
 const STEADY_AFTER_MS = 16_000;
-const PACE_MS = 10_000;
+const MEASURE_MS = 10_000;
 
 /** Returns the squarings per second between two reports. */
-async function paceOf(lab: AttackLab): Promise<number> {
+async function measureSpeed(lab: AttackLab): Promise<number> {
 	const squarings = async (): Promise<number> => (await lab.state("node")).search.squarings_done;
 	const report = async (): Promise<{ readonly done: number; readonly at: number }> => {
 		const before = await squarings();
@@ -27,13 +27,13 @@ async function paceOf(lab: AttackLab): Promise<number> {
 		return { done, at: performance.now() };
 	};
 	const first = await report();
-	await delay(PACE_MS);
+	await delay(MEASURE_MS);
 	const last = await report();
 	return ((last.done - first.done) / (last.at - first.at)) * 1_000;
 }
 
-const obstacle = labObstacle();
-if (obstacle !== undefined) throw new Error(`this needs a network of its own: ${obstacle}`);
+const skipReason = labSkipReason();
+if (skipReason !== undefined) throw new Error(`this needs a network of its own: ${skipReason}`);
 const wanted = FLOODS.filter((kind) => process.argv.includes(kind));
 const program = [process.execPath, ...process.argv.slice(2 + wanted.length), `${ROOT}dist/cli/main.js`];
 for (const kind of wanted.length > 0 ? wanted : FLOODS) {
@@ -42,10 +42,12 @@ for (const kind of wanted.length > 0 ? wanted : FLOODS) {
 	try {
 		const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5", ...SEARCH], program);
 		await delay(STEADY_AFTER_MS);
-		const before = await paceOf(lab);
-		process.stdout.write(asText(kind, await serviceUnder(lab, node.pid, kind)));
-		const pace = await paceOf(lab);
-		process.stdout.write(`the search: ${before.toFixed(0)} squarings a second before, ${((100 * pace) / before).toFixed(0)} % of it now\n`);
+		const before = await measureSpeed(lab);
+		process.stdout.write(formatMeasurement(kind, await measureUnderFlood(lab, node.pid, kind)));
+		const during = await measureSpeed(lab);
+		process.stdout.write(
+			`the search: ${before.toFixed(0)} squarings a second before, ${((100 * during) / before).toFixed(0)} % of it now\n`,
+		);
 	} finally {
 		await lab.close();
 		rmSync(folder, { recursive: true, force: true, maxRetries: 5 });

@@ -11,12 +11,12 @@ export const FLOODS = [...KINDS, "medley", "knocks"] as const;
 export type Flood = (typeof FLOODS)[number];
 
 /** Exponents that the quick check does not refute, and whose tests take long. */
-export const DEAR = primesBetween(100_000, 110_000).filter((exponent) => !failsQuickCheck(exponent));
+export const EXPENSIVE_EXPONENTS = primesBetween(100_000, 110_000).filter((exponent) => !failsQuickCheck(exponent));
 
 const FLOODING_LINKS = 100;
 /** More than the operating system buffers. */
 const KNOCKING_LINKS = 1_000;
-const ASKED = 100;
+const PING_COUNT = 100;
 const SAMPLE_EVERY_MS = 100;
 
 /**
@@ -40,13 +40,13 @@ const pools = {
 	HAVE: pool("HAVE", () => ({ heads: many(256, () => [key(), 1, "abcdef"]), forks: [] })),
 	LEASE: pool("LEASE", () => many(64, (_, index) => lease(index))),
 };
-const dear = ${JSON.stringify(DEAR)};
+const expensive = ${JSON.stringify(EXPENSIVE_EXPONENTS)};
 const line = (kind, id) => {
 	if (kind === "rude") return " ".repeat(20000) + "\\n";
 	if (kind === "junk") return "[" + id + "]\\n";
 	const data = pools[kind];
 	if (kind !== "PRIME") return message(kind, id, { data: data === undefined ? null : data[message.next % data.length] });
-	return message("PRIME", id, { msg_originator: 1e6 + (message.next % 1e5), ttl: 2, data: dear[message.next % dear.length] });
+	return message("PRIME", id, { msg_originator: 1e6 + (message.next % 1e5), ttl: 2, data: expensive[message.next % expensive.length] });
 };
 let id = 50000;
 const open = (kind) => {
@@ -67,50 +67,50 @@ const open = (kind) => {
 	socket.on("connect", more).on("drain", more).on("close", () => setTimeout(open, 100, kind)).resume();
 };
 for (let link = 0; link < ${flood === "knocks" ? KNOCKING_LINKS : FLOODING_LINKS}; link++) open(kinds[link % kinds.length]);
-setTimeout(say, 1000, { floods: true });`;
+setTimeout(report, 1000, { floods: true });`;
 
-export const honest = (target: string): string => `
+export const honestPeerProgram = (target: string): string => `
 const socket = net.connect({ host: "${target}", port: ${PORT}, noDelay: true });
-const asked = [], waited = [];
+const sentAt = [], latencies = [];
 let text = "";
-const ask = () => { asked.push(performance.now()); socket.write(message("PING", 6001)); if (asked.length < ${ASKED}) setTimeout(ask, 100); };
-socket.on("connect", ask).on("error", () => {}).on("close", () => say({ closed: true }));
+const ping = () => { sentAt.push(performance.now()); socket.write(message("PING", 6001)); if (sentAt.length < ${PING_COUNT}) setTimeout(ping, 100); };
+socket.on("connect", ping).on("error", () => {}).on("close", () => report({ closed: true }));
 socket.on("data", (data) => {
 	const lines = (text + data).split("\\n");
 	text = lines.pop();
-	for (const line of lines) if (line.includes('"PONG"')) waited.push(performance.now() - asked[waited.length]);
-	if (waited.length === ${ASKED}) { waited.sort((a, b) => a - b); say({ median: waited[50], p90: waited[89], p99: waited[98] }); }
+	for (const line of lines) if (line.includes('"PONG"')) latencies.push(performance.now() - sentAt[latencies.length]);
+	if (latencies.length === ${PING_COUNT}) { latencies.sort((a, b) => a - b); report({ median: latencies[50], p90: latencies[89], p99: latencies[98] }); }
 });`;
 
-export interface Service {
+export interface Measurement {
 	readonly medianMs: number;
 	readonly p90Ms: number;
 	readonly p99Ms: number;
-	/** The memory of the node's process before the flood, and the most during it. */
-	readonly firstBytes: number;
-	readonly mostBytes: number;
+	/** The memory of the node's process before the flood, and the maximum during it. */
+	readonly initialBytes: number;
+	readonly maxBytes: number;
 }
 
 /** The node runs on the host "node" with this process id. The honest peer has the id 6001, and stays until the lab is closed. */
-export async function serviceUnder(lab: AttackLab, pid: number, kind: Flood): Promise<Service> {
+export async function measureUnderFlood(lab: AttackLab, pid: number, kind: Flood): Promise<Measurement> {
 	const node = descendants(pid)[0] ?? pid;
-	const firstBytes = residentBytes(node);
+	const initialBytes = residentBytes(node);
 	const attacker = lab.program("node", floodProgram(kind));
-	await attacker.until("it floods", () => attacker.said.length > 0);
-	let mostBytes = 0;
-	const sampling = setInterval(() => (mostBytes = Math.max(mostBytes, residentBytes(node))), SAMPLE_EVERY_MS);
+	await attacker.until("it floods", () => attacker.reports.length > 0);
+	let maxBytes = 0;
+	const sampling = setInterval(() => (maxBytes = Math.max(maxBytes, residentBytes(node))), SAMPLE_EVERY_MS);
 	try {
-		const peer: Program = lab.program("node", honest("127.0.0.1"));
-		await peer.until("all was answered", () => peer.said.length > 0);
-		const { median, p90, p99 } = peer.said[0]!;
-		if (median === undefined) throw new Error("the honest peer was hung up");
-		return { medianMs: Number(median), p90Ms: Number(p90), p99Ms: Number(p99), firstBytes, mostBytes };
+		const peer: Program = lab.program("node", honestPeerProgram("127.0.0.1"));
+		await peer.until("all PINGs are answered", () => peer.reports.length > 0);
+		const { median, p90, p99 } = peer.reports[0]!;
+		if (median === undefined) throw new Error("the honest peer was disconnected");
+		return { medianMs: Number(median), p90Ms: Number(p90), p99Ms: Number(p99), initialBytes, maxBytes };
 	} finally {
 		clearInterval(sampling);
 	}
 }
 
-export function asText(kind: Flood, { medianMs, p90Ms, p99Ms, firstBytes, mostBytes }: Service): string {
-	const [first, most] = [firstBytes, mostBytes].map((bytes) => (bytes / 1e6).toFixed(0));
-	return `beside 100 links of ${kind}: median ${medianMs.toFixed(1)} ms, p90 ${p90Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${first} MB before, ${most} MB at most\n`;
+export function formatMeasurement(kind: Flood, { medianMs, p90Ms, p99Ms, initialBytes, maxBytes }: Measurement): string {
+	const [initial, max] = [initialBytes, maxBytes].map((bytes) => (bytes / 1e6).toFixed(0));
+	return `with 100 links flooding ${kind}: median ${medianMs.toFixed(1)} ms, p90 ${p90Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${initial} MB before, ${max} MB at most\n`;
 }

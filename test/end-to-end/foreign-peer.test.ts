@@ -13,7 +13,7 @@ afterAll(() => bed.close());
 
 const A = 40_001;
 const B = 40_002;
-const STRANGER = 40_009;
+const DISTANT_NODE = 40_009;
 
 describe("a foreign peer", () => {
 	test("receives only the six fields, and can send unknown fields and types", async () => {
@@ -23,8 +23,8 @@ describe("a foreign peer", () => {
 		expect(Object.keys(pong)).toEqual(["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"]);
 		expect(pong).toMatchObject({ msg_type: "PONG", msg_forwarder: node.port, msg_originator: node.port, ttl: 0, data: null });
 		a.send("HELLO", { ttl: 2, data: 99, colour: "blue" });
-		const sent = a.send("PRIME", { msg_id: 41, msg_originator: STRANGER, ttl: 2, data: 17, extra: "is not handed on" });
-		const copy = { msg_type: "PRIME", msg_id: 41, msg_forwarder: node.port, msg_originator: STRANGER, ttl: 1, data: 17 };
+		const sent = a.send("PRIME", { msg_id: 41, msg_originator: DISTANT_NODE, ttl: 2, data: 17, extra: "is not handed on" });
+		const copy = { msg_type: "PRIME", msg_id: 41, msg_forwarder: node.port, msg_originator: DISTANT_NODE, ttl: 1, data: 17 };
 		expect(await b.copyOf(sent)).toEqual(copy);
 		expect(node.log.slice(before).filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	});

@@ -11,13 +11,13 @@ import { freePorts } from "./ports.ts";
 import { SmallDisk, diskObstacle } from "./small-disk.ts";
 import { until } from "./until.ts";
 
-const obstacle = diskObstacle();
-if (obstacle !== undefined) console.log(`no full disks: ${obstacle}`);
+const skipReason = diskObstacle();
+if (skipReason !== undefined) process.stderr.write(`skipped: a node on a full disk, because ${skipReason}\n`);
 
-const PATIENCE_MS = 100_000;
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+const TIMEOUT_MS = 100_000;
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-describe.skipIf(obstacle !== undefined)("a disk", () => {
+describe.skipIf(skipReason !== undefined)("a disk", () => {
 	const bed = new TestBed();
 	let disk: SmallDisk;
 	let port = 0;
@@ -42,62 +42,66 @@ describe.skipIf(obstacle !== undefined)("a disk", () => {
 				program: [...disk.program, process.execPath, CLI],
 			})
 			.listening();
-	const told = async (): Promise<number> => batchesIn(join(folder, `node-${port}`)).length;
+	const published = async (): Promise<number> => batchesIn(join(folder, `node-${port}`)).length;
 	const tests = async (node: DaemonProcess): Promise<number> => (await node.state()).search.tests_done;
 	let copies = 0;
 	/** Checks that everything the other node has received is on the disk. The node is suspended while its database is copied, so that the copy is consistent. */
-	const expectKept = (node: DaemonProcess): void => {
+	const expectStored = (node: DaemonProcess): void => {
 		const copy = join(folder, `copy-${copies++}`);
-		const heard = batchesIn(join(folder, `node-${port}`));
+		const received = batchesIn(join(folder, `node-${port}`));
 		node.child.kill("SIGSTOP");
 		disk.copyTo(copy);
 		node.child.kill("SIGCONT");
-		expect(batchesIn(join(copy, `node-${port + 1}`))).toEqual(expect.arrayContaining(heard));
+		expect(batchesIn(join(copy, `node-${port + 1}`))).toEqual(expect.arrayContaining(received));
 	};
 
 	test("that is full: the search continues, only stored results are published, and the others follow when there is space", async () => {
 		const node = await start();
-		await until("a page is told", async () => (await told()) > 0, PATIENCE_MS);
+		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.fill();
-		await until("it cannot keep", () => node.log.some(({ msg }) => msg === "cannot keep"), PATIENCE_MS);
+		await until("it reports that it cannot store results", () => node.log.some(({ msg }) => msg === "cannot keep"), TIMEOUT_MS);
 		const before = await tests(node);
-		await until("the search goes on", async () => (await tests(node)) > before + 20, PATIENCE_MS);
-		expectKept(node);
-		const heard = await told();
+		await until("the search continues", async () => (await tests(node)) > before + 20, TIMEOUT_MS);
+		expectStored(node);
+		const received = await published();
 		disk.empty();
 		await node.logged("keeping again", { lost: 0 });
-		await until("what was kept back is told", async () => (await told()) > heard, PATIENCE_MS);
-		expectKept(node);
+		await until("the withheld results are published", async () => (await published()) > received, TIMEOUT_MS);
+		expectStored(node);
 		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");
 		expect(lines).toEqual([expect.objectContaining({ msg: "cannot keep", reason: expect.stringContaining("full") })]);
 	});
 
 	test("that is read-only: the node continues with its open files", async () => {
 		const node = await start();
-		await until("a page is told", async () => (await told()) > 0, PATIENCE_MS);
+		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.setReadOnly();
-		const heard = await told();
-		await until("more is told", async () => (await told()) > heard, PATIENCE_MS);
+		const received = await published();
+		await until("another batch is published", async () => (await published()) > received, TIMEOUT_MS);
 		disk.setWritable();
-		expectKept(node);
+		expectStored(node);
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 	});
 
 	test("whose database is deleted: nothing more is published, one line says what to do, and no batch number is used twice", async () => {
 		const node = await start();
-		await until("a page is told", async () => (await told()) > 0, PATIENCE_MS);
+		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.remove(join(`node-${port + 1}`, "ledger.sqlite"));
-		const line = await until("it cannot keep", () => node.log.find(({ msg }) => msg === "cannot keep"), PATIENCE_MS);
+		const line = await until(
+			"it reports that it cannot store results",
+			() => node.log.find(({ msg }) => msg === "cannot keep"),
+			TIMEOUT_MS,
+		);
 		expect(line["reason"]).toContain("start it again");
-		const heard = await told();
+		const received = await published();
 		await node.end("SIGTERM");
 		const again = await start();
 		await until(
 			"it has its journal again",
-			() => again.log.some((each) => each.msg === "journal recovered" && Number(each["seq"]) >= heard),
-			PATIENCE_MS,
+			() => again.log.some((each) => each.msg === "journal recovered" && Number(each["seq"]) >= received),
+			TIMEOUT_MS,
 		);
-		await until("it writes on", async () => (await told()) > heard, PATIENCE_MS);
+		await until("it publishes another batch", async () => (await published()) > received, TIMEOUT_MS);
 		for (const each of [witness, again]) expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
 	});
 });

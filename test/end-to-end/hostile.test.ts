@@ -12,10 +12,10 @@ import { until } from "./until.ts";
 const GOOD = 45_001;
 const BAD = 45_002;
 const TRUE_LARGEST = 17;
-const MEMORY_GROWTH_MOST_BYTES = 256 * 1_024 * 1_024;
-const FLOOD_TURNS = isLong ? 200 : 50;
-const PINGS_EACH = 250;
-const ATTACK_MOST_MS = 3_000;
+const MAX_MEMORY_GROWTH_BYTES = 256 * 1_024 * 1_024;
+const FLOOD_CHUNKS = isLong ? 200 : 50;
+const PINGS_PER_CHUNK = 250;
+const MAX_ATTACK_MS = 3_000;
 
 const bed = new TestBed();
 let node: RunningNode;
@@ -36,7 +36,7 @@ async function flood(
 	chunks: number,
 	chunk: (index: number) => string | Uint8Array,
 ): Promise<number> {
-	const deadline = performance.now() + ATTACK_MOST_MS;
+	const deadline = performance.now() + MAX_ATTACK_MS;
 	let written = 0;
 	while (written < chunks && !socket.destroyed && performance.now() < deadline)
 		if (!socket.write(chunk(written++)))
@@ -46,7 +46,7 @@ async function flood(
 
 /** Resolves when the node has read everything that the attacker wrote, or has disconnected. */
 async function readToTheEnd(peer: PlainPeer, pingsBefore = 1): Promise<PlainPeer[]> {
-	peer.write(lines(1, () => say("PING")));
+	peer.write(lines(1, () => message("PING")));
 	const pongs = (): number => peer.received.filter(({ msg_type }) => msg_type === "PONG").length;
 	await until("all is read", () => peer.isClosed || pongs() > pingsBefore);
 	return [peer];
@@ -57,7 +57,7 @@ function lines(count: number, line: (index: number) => object): string {
 }
 
 let nextId = 0;
-const say = (msg_type: string, data: unknown = null, ttl: unknown = 0): object => ({
+const message = (msg_type: string, data: unknown = null, ttl: unknown = 0): object => ({
 	msg_type,
 	msg_id: nextId++,
 	msg_forwarder: BAD,
@@ -71,9 +71,9 @@ async function attacker(): Promise<PlainPeer> {
 }
 
 /** Returns a connection on which the node accepts the attacker as a peer. */
-async function trusted(): Promise<PlainPeer> {
+async function acceptedAttacker(): Promise<PlainPeer> {
 	const peer = await attacker();
-	peer.write(lines(1, () => say("PING")));
+	peer.write(lines(1, () => message("PING")));
 	await until("it is answered", () => peer.received.length > 0);
 	return peer;
 }
@@ -85,46 +85,48 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 		return peers;
 	},
 	"a flood of PINGs": async () => {
-		const peer = await trusted();
-		const chunks = await flood(peer, FLOOD_TURNS, () => lines(PINGS_EACH, () => say("PING")));
-		return readToTheEnd(peer, chunks * PINGS_EACH + 1);
+		const peer = await acceptedAttacker();
+		const chunks = await flood(peer, FLOOD_CHUNKS, () => lines(PINGS_PER_CHUNK, () => message("PING")));
+		return readToTheEnd(peer, chunks * PINGS_PER_CHUNK + 1);
 	},
 	"a flood of PRIMEs": async () => {
-		const peer = await trusted();
-		await flood(peer, FLOOD_TURNS, () => lines(250, () => say("PRIME", TRUE_LARGEST, 2)));
+		const peer = await acceptedAttacker();
+		await flood(peer, FLOOD_CHUNKS, () => lines(250, () => message("PRIME", TRUE_LARGEST, 2)));
 		return readToTheEnd(peer);
 	},
 	"PRIMEs with thousands of forged originators": async () => {
-		const peer = await trusted();
-		await flood(peer, 40, (turn) => lines(250, (index) => ({ ...say("PRIME", 13, 2), msg_originator: 100_000 + turn * 250 + index })));
+		const peer = await acceptedAttacker();
+		await flood(peer, 40, (chunk) =>
+			lines(250, (index) => ({ ...message("PRIME", 13, 2), msg_originator: 100_000 + chunk * 250 + index })),
+		);
 		return readToTheEnd(peer);
 	},
 	"a peer that never reads": async () => {
 		const socket = connect({ port: node.port, host: "127.0.0.1" });
 		socket.on("error", () => {});
 		await once(socket, "connect");
-		await flood({ socket }, 1_000, () => lines(500, () => say("PING")));
+		await flood({ socket }, 1_000, () => lines(500, () => message("PING")));
 		return [{ socket }];
 	},
 	"two hundred connections": async () => {
 		const peers = await Promise.all(Array.from({ length: 200 }, attacker));
-		await until("too many are turned away", () => peers.some(({ isClosed }) => isClosed));
+		await until("some connections are closed", () => peers.some(({ isClosed }) => isClosed));
 		return peers;
 	},
 	"a line that never ends": async () => {
-		const peers = [await attacker(), await trusted()];
+		const peers = [await attacker(), await acceptedAttacker()];
 		await Promise.all(peers.map((peer) => flood(peer, 512, () => "x".repeat(65_536))));
-		await until("both are cut off", () => peers.every(({ isClosed }) => isClosed));
+		await until("both are disconnected", () => peers.every(({ isClosed }) => isClosed));
 		return peers;
 	},
 	"JSON as deep as a line allows": async () => {
-		const peer = await trusted();
+		const peer = await acceptedAttacker();
 		const deep = [`${"[".repeat(30_000)}${"]".repeat(30_000)}\n`, `${'{"a":'.repeat(10_000)}1${"}".repeat(10_000)}\n`];
 		await flood(peer, 40, (index) => deep[index % 2]!);
 		return readToTheEnd(peer);
 	},
 	"invalid numbers": async () => {
-		const peer = await trusted();
+		const peer = await acceptedAttacker();
 		const numbers = [
 			"1e999",
 			"-1e999",
@@ -140,7 +142,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 			"true",
 			"{}",
 		];
-		const line = (number: string): string => JSON.stringify(say("PRIME", "DATA", 2)).replace('"DATA"', number);
+		const line = (number: string): string => JSON.stringify(message("PRIME", "DATA", 2)).replace('"DATA"', number);
 		await flood(peer, numbers.length, (index) => `${line(numbers[index]!)}\n`);
 		return readToTheEnd(peer);
 	},
@@ -149,11 +151,11 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 		claims.push(2 ** 40, 2 ** 50, Number.MAX_SAFE_INTEGER);
 		// Only a few claims on each link, because the node soon disconnects, and the attacker reconnects.
 		while (claims.length > 0) {
-			const peer = await trusted();
+			const peer = await acceptedAttacker();
 			peer.write(
 				claims
 					.splice(0, 15)
-					.map((exponent) => lines(1, () => say("PRIME", exponent, 2)))
+					.map((exponent) => lines(1, () => message("PRIME", exponent, 2)))
 					.join(""),
 			);
 			await readToTheEnd(peer);
@@ -165,13 +167,13 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 
 test.for(Object.keys(attacks))("a node still answers honest peers during an attack with %s", async (name) => {
 	const before = HAS_PROC ? residentBytes(node.pid) : 0;
-	let most = before;
+	let maxBytes = before;
 	const over = new AbortController();
 	const watch = async (): Promise<void> => {
 		while (!over.signal.aborted) {
 			await good.ping();
 			expect((await fetch(`${node.url}/healthz`)).status).toBe(200);
-			if (HAS_PROC) most = Math.max(most, residentBytes(node.pid));
+			if (HAS_PROC) maxBytes = Math.max(maxBytes, residentBytes(node.pid));
 		}
 	};
 	const attack = attacks[name]!().finally(() => over.abort());
@@ -185,7 +187,7 @@ test.for(Object.keys(attacks))("a node still answers honest peers during an atta
 	expect(good.isClosed).toBe(false);
 	expect(node.log.filter(({ msg, peer }) => msg === "peer evicted" && peer === GOOD)).toEqual([]);
 	expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
-	expect(most - before).toBeLessThan(MEMORY_GROWTH_MOST_BYTES);
+	expect(maxBytes - before).toBeLessThan(MAX_MEMORY_GROWTH_BYTES);
 });
 
 test("after all attacks a new peer can connect, and a true claim is accepted", async () => {
@@ -195,9 +197,9 @@ test("after all attacks a new peer can connect, and a true claim is accepted", a
 	expect((await node.state()).biggest_prime_sender).toBe(45_003);
 });
 
-function primesFrom(least: number, count: number): number[] {
+function primesFrom(min: number, count: number): number[] {
 	const primes: number[] = [];
-	for (let candidate = least | 1; primes.length < count; candidate += 2) {
+	for (let candidate = min | 1; primes.length < count; candidate += 2) {
 		let divisor = 3;
 		while (divisor * divisor <= candidate && candidate % divisor !== 0) divisor += 2;
 		if (divisor * divisor > candidate) primes.push(candidate);

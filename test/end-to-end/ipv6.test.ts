@@ -18,7 +18,7 @@ test("a peer that had connected over [::1] and lost its data is reached at that 
 	expect(link).toMatchObject({ direction: "dialled", address: `[::1]:${dialler.port}` });
 });
 
-test("a socket of both families shows an IPv4 peer under its IPv4 address", async () => {
+test("a dual-stack socket shows an IPv4 peer under its IPv4 address", async () => {
 	const listener = await bed.node(["--host", "::"]);
 	const dialler = await bed.node(["--peers", String(listener.port)]);
 	const link = await until("it was dialled", async () => (await listener.state()).links.find(({ peer }) => peer === dialler.port));

@@ -7,12 +7,12 @@ import { afterEach, expect, test, vi } from "vitest";
 import { STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { keptBatches } from "./stored-batches.ts";
+import { storedBatches } from "./stored-batches.ts";
 import { until } from "./until.ts";
 
 const KILLS = Number(process.env["GIMPS_KILLS"] ?? 3);
-/** The time from its start until it is killed. A batch is signed every 5 s, and many tests end every second. */
-const LONGEST_LIFE_MS = 6_000;
+/** The longest time from its start until it is killed. A batch is signed every 5 s, and many tests end every second. */
+const MAX_LIFETIME_MS = 6_000;
 /** The time in which a batch is announced, requested and sent. */
 const AFTER_BATCH_MS = 400;
 
@@ -33,25 +33,25 @@ test("a node that is killed again and again keeps its identity and everything th
 	const key = String((await victim.logged("listening"))["key"]);
 	for (let kill = 0; kill < KILLS; kill++) {
 		// It is killed alternately at any time, and about when a batch is signed.
-		if (kill % 2 === 1) await sleep(Math.random() * LONGEST_LIFE_MS);
+		if (kill % 2 === 1) await sleep(Math.random() * MAX_LIFETIME_MS);
 		else {
-			const written = keptBatches(victimFolder, key).length;
-			await until("a page is written", () => keptBatches(victimFolder, key).length > written);
+			const written = storedBatches(victimFolder, key).length;
+			await until("a batch is written", () => storedBatches(victimFolder, key).length > written);
 			await sleep(Math.random() * AFTER_BATCH_MS);
 		}
 		await victim.end("SIGKILL");
-		const announced = keptBatches(witnessFolder, key);
-		expect(keptBatches(victimFolder, key)).toEqual(expect.arrayContaining(announced));
+		const announced = storedBatches(witnessFolder, key);
+		expect(storedBatches(victimFolder, key)).toEqual(expect.arrayContaining(announced));
 		victim = await start();
 		expect((await victim.logged("listening"))["key"]).toBe(key);
 	}
-	const before = keptBatches(victimFolder, key).length;
-	const own = await until("it goes on", () => {
-		const batches = keptBatches(victimFolder, key);
+	const before = storedBatches(victimFolder, key).length;
+	const own = await until("it signs another batch", () => {
+		const batches = storedBatches(victimFolder, key);
 		return batches.length > before && batches;
 	});
-	await until("its witness has all", () => keptBatches(witnessFolder, key).length >= own.length);
-	expect(keptBatches(witnessFolder, key).slice(0, own.length)).toEqual(own);
-	console.log(`${KILLS} kills, ${before} pages`);
+	await until("the witness has all its batches", () => storedBatches(witnessFolder, key).length >= own.length);
+	expect(storedBatches(witnessFolder, key).slice(0, own.length)).toEqual(own);
+	console.log(`${KILLS} kills, ${before} batches`);
 	for (const node of [witness, victim]) expect(node.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 });

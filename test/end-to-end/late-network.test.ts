@@ -5,16 +5,17 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { CLI, ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
-import { labObstacle, NetworkLab } from "./network-lab.ts";
+import { labSkipReason, NetworkLab } from "./network-lab.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
-const obstacle = hasDht ? labObstacle() : "the optional package hyperdht is not installed";
-if (obstacle !== undefined) process.stderr.write(`skipped: a DHT bootstrap node whose network starts late, because ${obstacle}\n`);
-const hidden = ["python3", `${ROOT}test/end-to-end/without-netlink.py`, process.execPath, CLI] as const;
-const isHidden = hasDht && spawnSync(hidden[0], [hidden[1], "true"]).status === 0;
-if (!isHidden) process.stderr.write("skipped: networks that cannot be listed, because there is no hyperdht, python3 or seccomp here\n");
+const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
+if (skipReason !== undefined) process.stderr.write(`skipped: a DHT bootstrap node whose network starts late, because ${skipReason}\n`);
+const withoutNetlink = ["python3", `${ROOT}test/end-to-end/without-netlink.py`, process.execPath, CLI] as const;
+const canHideNetworks = hasDht && spawnSync(withoutNetlink[0], [withoutNetlink[1], "true"]).status === 0;
+if (!canHideNetworks)
+	process.stderr.write("skipped: networks that cannot be listed, because there is no hyperdht, python3 or seccomp here\n");
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;
@@ -23,23 +24,23 @@ afterEach(async () => {
 	await bed.close();
 });
 
-test.skipIf(obstacle !== undefined)("gimps-node dht uses an address that appears later, and the next one after a change", async () => {
+test.skipIf(skipReason !== undefined)("gimps-node dht uses an address that appears later, and the next one after a change", async () => {
 	lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 	lab.run("ip -n early address flush dev eth0");
 	const dht = bed.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
 	await until("it waits", () => dht.stderr.includes("--dht-bootstrap 127.0.0.1:49737"));
 	for (const address of ["10.77.0.8", "10.77.0.9"]) {
 		lab.run(`ip -n early address flush dev eth0 && ip -n early address add ${address}/24 dev eth0`);
-		await until("it takes the address", () => dht.stderr.includes(`--dht-bootstrap ${address}:49737`), 60_000);
+		await until("it uses the address", () => dht.stderr.includes(`--dht-bootstrap ${address}:49737`), 60_000);
 	}
 });
 
-test.skipIf(!isHidden)("a node that may not list the networks of its machine still finds others", async () => {
+test.skipIf(!canHideNetworks)("a node that may not list the networks of its machine still finds others", async () => {
 	const port = await freePorts(4);
-	const dht = bed.run(["dht", "--port", String(port)], { program: hidden });
+	const dht = bed.run(["dht", "--port", String(port)], { program: withoutNetlink });
 	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"));
 	const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
-	const [node, other] = await Promise.all([bed.node(joining, { program: hidden }), bed.node(joining)]);
+	const [node, other] = await Promise.all([bed.node(joining, { program: withoutNetlink }), bed.node(joining)]);
 	await node.logged("link opened");
 	expect(node.stderr).toMatch(/^this system does not allow listing [^\n]*\n$/);
 	expect(other.stderr).toBe("");

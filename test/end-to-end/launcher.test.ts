@@ -20,17 +20,17 @@ const shell = spawnSync(
 		env: { HOME: process.env["HOME"] ?? "/", PATH: "/usr/local/bin:/usr/bin:/bin" },
 	},
 );
-const [oldNode, taken]: [string?, (string | null)?] = JSON.parse(shell.stdout || "[]");
+const [oldNode, chosenNode]: [string?, (string | null)?] = JSON.parse(shell.stdout || "[]");
 
-function findObstacle(): string | false {
+function findSkipReason(): string | false {
 	if (oldNode === undefined) return "a login shell finds no Node here";
-	if (taken === oldNode) return "the Node of a login shell is new enough here";
-	if (taken === null) return "set-up has fetched no Node here";
+	if (chosenNode === oldNode) return "the Node of a login shell is new enough here";
+	if (chosenNode === null) return "set-up has fetched no Node here";
 	return !existsSync(`${ROOT}dist/cli/main.js`) && "the command line is not built";
 }
 
-const obstacle = findObstacle();
-if (obstacle !== false) process.stderr.write(`skipped: the launcher on an old Node, because ${obstacle}\n`);
+const skipReason = findSkipReason();
+if (skipReason !== false) process.stderr.write(`skipped: the launcher on an old Node, because ${skipReason}\n`);
 
 const program = [oldNode ?? "", `${ROOT}bin/gimps-node.js`] as const;
 
@@ -42,7 +42,7 @@ async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	return { launcher, pids: HAS_PROC ? descendants(launcher.pid) : [] };
 }
 
-test.skipIf(obstacle !== false)(
+test.skipIf(skipReason !== false)(
 	"an old Node runs the program with the fetched one, and passes on arguments, output and exit code",
 	async () => {
 		const [help, misuse] = [bed.run(["--help"], { program, tied: false }), bed.run(["--prot", "1"], { program, tied: false })];
@@ -53,7 +53,7 @@ test.skipIf(obstacle !== false)(
 	},
 );
 
-test.skipIf(obstacle !== false).for(["SIGTERM", "SIGINT"] as const)(
+test.skipIf(skipReason !== false).for(["SIGTERM", "SIGINT"] as const)(
 	"%s passes through to the node, which shuts down cleanly",
 	async (signal) => {
 		const { launcher, pids } = await launch();
@@ -63,7 +63,7 @@ test.skipIf(obstacle !== false).for(["SIGTERM", "SIGINT"] as const)(
 	},
 );
 
-test.skipIf(obstacle !== false || !HAS_PROC)("a node ends if its launcher is killed", async () => {
+test.skipIf(skipReason !== false || !HAS_PROC)("a node ends if its launcher is killed", async () => {
 	const { launcher, pids } = await launch();
 	expect(pids.length).toBeGreaterThanOrEqual(2);
 	await launcher.end("SIGKILL");

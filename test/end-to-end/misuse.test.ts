@@ -33,7 +33,7 @@ afterAll(async () => {
 	await bed.close();
 });
 
-async function expectOneLine(args: readonly string[], code: number, says: RegExp, env: Record<string, string> = {}): Promise<void> {
+async function expectOneLine(args: readonly string[], code: number, message: RegExp, env: Record<string, string> = {}): Promise<void> {
 	const ended = bed.run(args, { env: { GIMPS_NODE_DATA_DIR: join(folder, "data"), ...env } });
 	expect({ ...(await ended.ended), stdout: ended.stdout, stderr: ended.stderr }).toEqual({
 		code,
@@ -41,7 +41,7 @@ async function expectOneLine(args: readonly string[], code: number, says: RegExp
 		stdout: "",
 		stderr: expect.stringMatching(/^gimps-node: [^\n]{10,300}\n$/),
 	});
-	expect(ended.stderr).toMatch(says);
+	expect(ended.stderr).toMatch(message);
 }
 
 // test/config/options.test.ts tests the invalid values of each option.
@@ -71,7 +71,7 @@ describe.concurrent("wrong usage", () => {
 		["--max-queue-kib 32", /--max-queue-kib.*--max-line-kib/],
 		["dashboard", /nodes/],
 	];
-	test.for(cases)("gimps-node %s", ([line, says]) => expectOneLine(line.split(" "), WRONG_USAGE, says));
+	test.for(cases)("gimps-node %s", ([line, message]) => expectOneLine(line.split(" "), WRONG_USAGE, message));
 
 	test("of a config file", () => expectOneLine(["--config", join(folder, "unknown.json")], WRONG_USAGE, /unknown\.json.*"prot"/));
 
@@ -161,12 +161,12 @@ describe.concurrent("a command that the system refuses", () => {
 		["lock.sqlite", "folder", /lock\.sqlite is a folder.*rename the folder/],
 		["identity.pem", "folder", /identity\.pem is a folder.*rename the folder/],
 		["", "link", /is a link to \/not\/mounted.*mount its disk/],
-	] as const)("a data folder whose %s is a %s", async ([name, kind, says]) => {
+	] as const)("a data folder whose %s is a %s", async ([name, kind, message]) => {
 		const [port, dataDir] = [String(await freePorts()), bed.folder()];
 		const path = join(dataDir, `node-${port}`, name);
 		if (kind === "folder") mkdirSync(path, { recursive: true });
 		else symlinkSync("/not/mounted", join(path));
-		await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, says);
+		await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, message);
 		await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, /^(?!.*--data-dir)/);
 	});
 
@@ -175,7 +175,7 @@ describe.concurrent("a command that the system refuses", () => {
 		["page", /cannot write the page.*is a folder/],
 		["verify", /not a file/],
 		["results --data-dir", /no database/],
-	] as const)("%s of a folder", ([command, says]) => expectOneLine([...command.split(" "), folder], FAILED, says));
+	] as const)("%s of a folder", ([command, message]) => expectOneLine([...command.split(" "), folder], FAILED, message));
 
 	test.for(["worktodo.txt", "results.json.txt", "worktodo.add"])("work in a folder whose %s is a folder", async (name) => {
 		const dir = bed.folder();
@@ -184,7 +184,7 @@ describe.concurrent("a command that the system refuses", () => {
 		await expectOneLine(["work", "--exit-when-done", "--dir", dir], FAILED, /is a folder where a file is needed.*nothing is lost/);
 	});
 
-	test("a folder of work that cannot be paused", async () => {
+	test("a work folder that cannot be paused", async () => {
 		const dir = bed.folder();
 		writeFileSync(join(dir, "gimps-data"), "");
 		await expectOneLine(["pause", "--dir", dir], FAILED, new RegExp(join(dir, "gimps-data")));
@@ -220,12 +220,12 @@ describe.concurrent("a command that the system refuses", () => {
 		["with a data folder in /proc", async () => ["--http", "0", "--data-dir", "/proc/none"], /data folder.*\/proc\/none: give another/],
 	];
 	// A cluster prints further lines on stderr.
-	test.for(clusters)("a cluster %s", async ([, args, says]) => {
+	test.for(clusters)("a cluster %s", async ([, args, message]) => {
 		// A separate folder, because a single node with the same port is tested at the same time.
 		const ended = bed.run(["cluster", ...(await args())], { env: { GIMPS_NODE_DATA_DIR: join(folder, "clusters") } });
 		expect([await ended.ended, ended.stdout]).toEqual([{ code: FAILED, signal: null }, ""]);
 		const [last, ...earlier] = ended.stderr.trimEnd().split("\n").toReversed();
-		expect(last).toMatch(says);
+		expect(last).toMatch(message);
 		expect(earlier.filter((line) => !/^(dashboard: |node \d+: pid )/.test(line))).toEqual([]);
 	});
 

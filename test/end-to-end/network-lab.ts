@@ -7,9 +7,9 @@ import { createInterface } from "node:readline";
 import { descendants } from "./process-tree.ts";
 
 /** The reason if this machine cannot have such a network, otherwise undefined. */
-export function labObstacle(): string | undefined {
-	if (process.platform !== "linux") return "network namespaces are Linux's";
-	if (process.getuid?.() !== 0) return "only root may make network namespaces";
+export function labSkipReason(): string | undefined {
+	if (process.platform !== "linux") return "network namespaces need Linux";
+	if (process.getuid?.() !== 0) return "only root may create network namespaces";
 	for (const tool of ["ip", "unshare", "nsenter"])
 		if (spawnSync(tool, ["--version"]).error !== undefined) return `there is no ${tool} here (iproute2, util-linux)`;
 	const tried = spawnSync("unshare", ["--net", "--mount", "--pid", "--fork", "--mount-proc", "ip", "link", "add", "type", "bridge"]);
@@ -93,13 +93,13 @@ export class NetworkLab {
 }
 
 /** Sends HTTP requests from one host, one at a time. */
-export class Asker {
+export class HttpClient {
 	readonly #process: ChildProcess;
 	readonly #answers: AsyncIterator<string>;
 
 	constructor(program: readonly [string, ...string[]]) {
 		const [file, ...args] = program;
-		this.#process = spawn(file, [...args, process.execPath, "-e", ASK], { stdio: ["pipe", "pipe", "inherit"] });
+		this.#process = spawn(file, [...args, process.execPath, "-e", CLIENT_SOURCE], { stdio: ["pipe", "pipe", "inherit"] });
 		this.#answers = createInterface({ input: this.#process.stdout! })[Symbol.asyncIterator]();
 	}
 
@@ -110,5 +110,5 @@ export class Asker {
 	}
 }
 
-const ASK = `require("node:readline").createInterface({ input: process.stdin }).on("line", (url) =>
+const CLIENT_SOURCE = `require("node:readline").createInterface({ input: process.stdin }).on("line", (url) =>
 	fetch(url, { signal: AbortSignal.timeout(5000) }).then((answer) => answer.text()).then(console.log, (error) => console.log(String(error))))`;

@@ -16,13 +16,13 @@ interface Lock {
 }
 
 const app = bed.folder();
-const obstacle = existsSync(`${ROOT}dist/cli/main.js`) ? (packed() ?? installed()) : "the command line is not built";
-if (obstacle !== undefined) process.stderr.write(`skipped: the package installed elsewhere, because ${obstacle}\n`);
+const skipReason = existsSync(`${ROOT}dist/cli/main.js`) ? (pack() ?? install()) : "the command line is not built";
+if (skipReason !== undefined) process.stderr.write(`skipped: the package installed elsewhere, because ${skipReason}\n`);
 
 const installedAt = join(app, "node_modules", "gimps-node");
 const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
 
-test.skipIf(obstacle !== undefined)("runs a cluster with its page", async () => {
+test.skipIf(skipReason !== undefined)("runs a cluster with its page", async () => {
 	const args = ["cluster", "--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
 	const cluster = bed.run([...args, "--nice", "0"], { program, tied: false });
 	await cluster.logged("prime found");
@@ -33,20 +33,20 @@ test.skipIf(obstacle !== undefined)("runs a cluster with its page", async () => 
 	expect(await cluster.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
-test.skipIf(obstacle !== undefined)("tests an exponent with its kernels", async () => {
+test.skipIf(skipReason !== undefined)("tests an exponent with its kernels", async () => {
 	const command = bed.run(["test", "9689", "--json", "--data-dir", bed.folder()], { program, tied: false });
 	expect(await command.ended).toEqual({ code: 0, signal: null });
 	expect(JSON.parse(command.stdout)).toMatchObject({ status: "P", exponent: 9_689 });
 });
 
-test.skipIf(obstacle !== undefined)("contains the types for a --respond function", () => {
+test.skipIf(skipReason !== undefined)("contains the types for a --respond function", () => {
 	const { exports } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8")) as {
 		exports: { "./respond": { types: string } };
 	};
 	expect(readFileSync(join(installedAt, exports["./respond"].types), "utf8")).toContain("export type Respond");
 });
 
-test.skipIf(obstacle !== undefined)("prints its own version in every folder", async () => {
+test.skipIf(skipReason !== undefined)("prints its own version in every folder", async () => {
 	const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { version: string };
 	const called = spawnSync(program[0], [program[1], "--version"], { cwd: app, encoding: "utf8" });
 	expect([called.status, called.stdout.trim()]).toEqual([0, version]);
@@ -61,7 +61,7 @@ const [oldVersion = "", oldNode = ""] = (shell.stdout ?? "").trim().split(",");
 const isOld = Number.parseInt(oldVersion, 10) < 24;
 if (!isOld) process.stderr.write("skipped: the package on an old Node, because a login shell finds none here\n");
 
-test.skipIf(obstacle !== undefined || !isOld)("on an old Node fetches a newer one, and explains what to do if npm cannot", async () => {
+test.skipIf(skipReason !== undefined || !isOld)("on an old Node fetches a newer one, and explains what to do if npm cannot", async () => {
 	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
 	const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
 	expect(await command.ended).toEqual({ code: 1, signal: null });
@@ -69,18 +69,19 @@ test.skipIf(obstacle !== undefined || !isOld)("on an old Node fetches a newer on
 	expect(command.stderr).toMatch(/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/);
 });
 
+/** Returns the error message if npm fails, like pack() and install(). */
 function npm(args: readonly string[], cwd: string): string | undefined {
 	const { status, stderr, error } = spawnSync("npm", args, { cwd, encoding: "utf8", shell: process.platform === "win32" });
 	if (status === 0) return undefined;
 	return error?.message ?? `npm ${args[0]} failed: ${stderr.split("\n").slice(0, 2).join(" ")}`;
 }
 
-function packed(): string | undefined {
+function pack(): string | undefined {
 	return npm(["pack", "--ignore-scripts", "--pack-destination", app], ROOT);
 }
 
 /** Uses the versions of this project's lock file, so that npm has all packages in its cache. */
-function installed(): string | undefined {
+function install(): string | undefined {
 	const lock: Lock = JSON.parse(readFileSync(`${ROOT}package-lock.json`, "utf8"));
 	const { version, dependencies } = lock.packages[""]!;
 	const file = `gimps-node-${version}.tgz`;

@@ -7,11 +7,11 @@ import { CLI } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
 
-/** The user id of nobody, because root may read and write everything. */
+/** An unused user id, because root may read and write everything. */
 const USER = 61_234;
 const AS_USER = ["setpriv", "--reuid", `${USER}`, "--regid", `${USER}`, "--clear-groups"] as const;
 
-function obstacle(): string | undefined {
+function findSkipReason(): string | undefined {
 	if (process.getuid?.() !== 0) return "only root may run it as another user";
 	const [file, ...args] = AS_USER;
 	const tried = spawnSync(file, [...args, process.execPath, "-e", `fs.accessSync(${JSON.stringify(CLI)})`]);
@@ -19,13 +19,13 @@ function obstacle(): string | undefined {
 	return tried.status === 0 ? undefined : "other users may not read this folder";
 }
 
-const reason = obstacle();
-if (reason !== undefined) process.stderr.write(`skipped: a node without permissions, because ${reason}\n`);
+const skipReason = findSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: a node without permissions, because ${skipReason}\n`);
 
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-describe.skipIf(reason !== undefined)("a node", () => {
+describe.skipIf(skipReason !== undefined)("a node", () => {
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
 		const [port, folder] = [await freePorts(), bed.folder()];
 		const home = join(folder, `node-${port}`);
@@ -55,10 +55,10 @@ describe.skipIf(reason !== undefined)("a node", () => {
 	});
 });
 
-test.skipIf(reason !== undefined).each([
+test.skipIf(skipReason !== undefined).each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
 	["saves", "gimps-data", /permission denied.*gimps-data.*sudo chown/],
-])("work reports before its first test that its %s belong to root, for example after a run with sudo", async (_, owned, told) => {
+])("work reports before its first test that its %s belong to root, for example after a run with sudo", async (_, owned, message) => {
 	const folder = bed.folder();
 	writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
 	if (owned === "gimps-data") mkdirSync(join(folder, owned));
@@ -66,6 +66,6 @@ test.skipIf(reason !== undefined).each([
 	for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
 	const work = bed.run(["work", "--exit-when-done", "--dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
 	expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
-	expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(told)]);
+	expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(message)]);
 	expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
 });

@@ -4,18 +4,18 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 
 const LOWEST = 7_200;
-const SHARES = 8;
-const SHARE_PORTS = 350;
+const RANGES = 8;
+const PORTS_PER_RANGE = 350;
 
-const lowest = LOWEST + (Number(process.env["VITEST_POOL_ID"] ?? 0) % SHARES) * SHARE_PORTS;
-let drawn = Math.floor(Math.random() * SHARE_PORTS);
+const lowest = LOWEST + (Number(process.env["VITEST_POOL_ID"] ?? 0) % RANGES) * PORTS_PER_RANGE;
+let offset = Math.floor(Math.random() * PORTS_PER_RANGE);
 
-/** Returns the first of this number of consecutive free ports. */
+/** Returns the first of `count` consecutive free ports. */
 export async function freePorts(count = 1): Promise<number> {
 	for (;;) {
-		if (drawn + count > SHARE_PORTS) drawn = 0;
-		const first = lowest + drawn;
-		drawn += count;
+		if (offset + count > PORTS_PER_RANGE) offset = 0;
+		const first = lowest + offset;
+		offset += count;
 		const checks = Array.from({ length: count }, (_, index) => isFree(first + index));
 		if ((await Promise.all(checks)).every(Boolean)) return first;
 	}

@@ -29,7 +29,7 @@ test("nodes with the key find each other; for others both ends log one line, and
 	await first.logged("not of this network", { host: "127.0.0.1", reason: "another network key" });
 	const plain = await PlainPeer.dial(first.port, 7_000);
 	plain.send("PING");
-	await until("the plain peer is hung up on", () => plain.isClosed);
+	await until("the peer without a key is disconnected", () => plain.isClosed);
 	expect(plain.received).toEqual([]);
 	expect(await first.peers()).toEqual([second.port]);
 	expect(first.log.filter(({ msg }) => msg === "not of this network")).toHaveLength(1);

@@ -1,8 +1,8 @@
-// Running processes and their parents, from /proc on Linux. Other systems have an empty list.
+// Running processes and their parents, from /proc on Linux. Check HAS_PROC first: other systems have no /proc.
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
-if (!HAS_PROC) process.stderr.write("skipped: what looks into /proc, because this system has none\n");
+if (!HAS_PROC) process.stderr.write("skipped: checks that read /proc, because this system has none\n");
 
 /** Returns the ids of all direct and indirect child processes. */
 export function descendants(pid: number): number[] {

@@ -14,37 +14,37 @@ import { until } from "./until.ts";
 const NODES = 6;
 const PROGRAM = [process.execPath, fileURLToPath(new URL("../lab/programs/flood-node.js", import.meta.url)), "{port}", "{peers}"];
 /** The difference between the port of a program and the number by which the other nodes know it. */
-const ABOVE = 100;
+const PORT_OFFSET = 100;
 
 let folder: string;
 let cluster: DaemonProcess;
 let first: number;
 let url: string;
 
-const ask = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/${path}`)).json()) as T;
-const press = async (path: string): Promise<number> => (await fetch(`${url}/${path}`, { method: "POST" })).status;
+const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/${path}`)).json()) as T;
+const post = async (path: string): Promise<number> => (await fetch(`${url}/${path}`, { method: "POST" })).status;
 const ids = (): number[] => Array.from({ length: NODES }, (_, index) => first + index);
 
-/** Starts a test broadcast, and returns its record when this number of nodes has received it. */
-async function rumour(node: number, told: number): Promise<Find> {
+/** Starts a test broadcast, and returns its record once `receivers` nodes have received it. */
+async function broadcast(node: number, receivers: number): Promise<Find> {
 	const { msg_id } = (await (await fetch(`${url}/${node}/rumour?hops=4`, { method: "POST" })).json()) as { msg_id: number };
-	return until(`${told} heard of ${node}'s rumour`, async () => {
-		const rumours = await ask<Find[]>("nodes/rumours");
+	return until(`${receivers} nodes have received the broadcast of ${node}`, async () => {
+		const rumours = await get<Find[]>("nodes/rumours");
 		const own = rumours.find((one) => one.finder === node && one.msg_id === msg_id);
-		return own !== undefined && own.hops.filter(({ news }) => news).length === told ? own : undefined;
+		return own !== undefined && own.hops.filter(({ news }) => news).length === receivers ? own : undefined;
 	});
 }
 
 beforeAll(async () => {
 	folder = await mkdtemp(join(tmpdir(), "gimps-programs-"));
-	first = await freePorts(ABOVE + NODES);
+	first = await freePorts(PORT_OFFSET + NODES);
 	const http = await freePorts();
 	url = `http://localhost:${http}`;
 	const options = ["--nodes", String(NODES), "--ours", "1", "--links", "2", "--log-level", "error"];
 	const where = ["--base-port", String(first), "--http", String(http), "--data-dir", folder];
 	cluster = new DaemonProcess(["cluster", ...options, ...where, "--", ...PROGRAM]);
 	await until("each has two links", async () => {
-		const states = await Promise.all(ids().map((id) => ask<NodeState>(`${id}/state`)));
+		const states = await Promise.all(ids().map((id) => get<NodeState>(`${id}/state`)));
 		return states.every(({ links }) => links.length >= 2);
 	});
 });
@@ -56,11 +56,11 @@ afterAll(async () => {
 
 test("a test broadcast reaches all programs, and the page shows the same path as their own logs", async () => {
 	const started = first + 1;
-	const { msg_id } = await rumour(started, NODES - 1);
+	const { msg_id } = await broadcast(started, NODES - 1);
 	for (const id of ids().slice(0, -1)) {
-		const name = `${id === started ? first + ABOVE - 1 : started}:${msg_id}`;
-		await until(`the page tells what ${id} wrote down`, async () => {
-			const { hops } = (await ask<Find[]>("nodes/rumours")).find((one) => one.msg_id === msg_id)!;
+		const name = `${id === started ? first + PORT_OFFSET - 1 : started}:${msg_id}`;
+		await until(`the page shows what ${id} has logged`, async () => {
+			const { hops } = (await get<Find[]>("nodes/rumours")).find((one) => one.msg_id === msg_id)!;
 			const lines = (await readFile(join(folder, `node-${id}.log`), "utf8")).split("\n").filter((line) => line.includes(` ${name} `));
 			const sent = lines.flatMap((line) => (line.startsWith("sent") ? (line.split(" ").at(-1) ?? []) : []));
 			return (
@@ -76,38 +76,38 @@ test("a test broadcast reaches all programs, and the page shows the same path as
 
 test("no message crosses a cut link, and messages in a pause wait for a step", async () => {
 	const [one, other, ...rest] = ids();
-	for (const id of rest) expect(await press(`cluster/cut/${one}/${id}`)).toBe(200);
+	for (const id of rest) expect(await post(`cluster/cut/${one}/${id}`)).toBe(200);
 	// The node receives it over its only remaining link.
-	const { hops } = await rumour(rest[0]!, NODES - 1);
+	const { hops } = await broadcast(rest[0]!, NODES - 1);
 	expect(hops.find(({ to, news }) => to === one && news)?.from).toBe(other);
-	for (const id of rest) expect(await press(`cluster/mend/${one}/${id}`)).toBe(200);
-	await press("cluster/pause");
-	await press(`${one}/rumour`);
-	const held = await until("messages are held", async () => (await ask<ClusterState>("cluster")).under_way || undefined);
+	for (const id of rest) expect(await post(`cluster/mend/${one}/${id}`)).toBe(200);
+	await post("cluster/pause");
+	await post(`${one}/rumour`);
+	const held = await until("messages are held", async () => (await get<ClusterState>("cluster")).under_way || undefined);
 	expect(held).toBeGreaterThan(0);
-	const latest = async (): Promise<Find> => (await ask<Find[]>("nodes/rumours")).find(({ finder }) => finder === one)!;
-	expect((await until("it is told", latest)).hops.filter(({ received }) => received !== null)).toEqual([]);
-	await press("cluster/step");
+	const latest = async (): Promise<Find> => (await get<Find[]>("nodes/rumours")).find(({ finder }) => finder === one)!;
+	expect((await until("the page lists the broadcast", latest)).hops.filter(({ received }) => received !== null)).toEqual([]);
+	await post("cluster/step");
 	await until("the first hop is over", async () => (await latest()).hops.filter(({ news }) => news).length >= 1);
-	await press("cluster/resume");
-	await until("all know", async () => (await latest()).hops.filter(({ news }) => news).length === NODES - 1);
+	await post("cluster/resume");
+	await until("all have received it", async () => (await latest()).hops.filter(({ news }) => news).length === NODES - 1);
 });
 
 test("a program that has ended is shown with its last output, and can be restarted", async () => {
-	const nodeOf = async (id: number) => (await ask<ClusterState>("cluster")).nodes.find((node) => node.id === id)!;
+	const nodeOf = async (id: number) => (await get<ClusterState>("cluster")).nodes.find((node) => node.id === id)!;
 	const { pid } = await nodeOf(first + 2);
 	process.kill(pid!, "SIGUSR2");
-	const { last_words } = await until("it is away", async () => {
+	const { last_words } = await until("its restart is scheduled", async () => {
 		const node = await nodeOf(first + 2);
 		return node.starts_at !== null && node;
 	});
 	expect(last_words).toContain("my table is broken");
-	expect(await press(`cluster/start/${first + 2}`)).toBe(200);
-	await until("it is back", async () => (await ask<NodeState>(`${first + 2}/state`)).links.length > 0);
+	expect(await post(`cluster/start/${first + 2}`)).toBe(200);
+	await until("it is back", async () => (await get<NodeState>(`${first + 2}/state`)).links.length > 0);
 });
 
-test("an unknown command is reported in one line", async () => {
-	const port = String(await freePorts(ABOVE + 1));
+test("an unknown command and a port in use are each reported in one line", async () => {
+	const port = String(await freePorts(PORT_OFFSET + 1));
 	const where = ["--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", folder];
 	const wrong = new DaemonProcess(["cluster", ...where, "--", "no-such-program", "{port}"]);
 	expect((await wrong.ended).code).toBe(1);
@@ -118,7 +118,7 @@ test("an unknown command is reported in one line", async () => {
 });
 
 test("all programs end if their cluster is killed", async () => {
-	const pids = (await ask<ClusterState>("cluster")).nodes.flatMap(({ pid }) => pid ?? []);
+	const pids = (await get<ClusterState>("cluster")).nodes.flatMap(({ pid }) => pid ?? []);
 	expect(pids.length).toBe(NODES);
 	cluster.child.kill("SIGKILL");
 	await until("all have ended", () => !pids.some(isAlive));

@@ -39,9 +39,9 @@ test("a proof that another node has checked counts as a second test, and both no
 	expect(exponents.size).toBeGreaterThan(5);
 	// Each exponent was tested by one node and checked by the other, which may have started a test itself before the first signed batch arrived.
 	for (const exponent of exponents) {
-		const said = proved.filter((result) => result["exponent"] === exponent);
-		expect(new Set(said.map(({ key }) => key)).size, String(exponent)).toBe(2);
-		expect(new Set(said.map(({ res64 }) => res64)).size, String(exponent)).toBe(1);
+		const ofExponent = proved.filter((result) => result["exponent"] === exponent);
+		expect(new Set(ofExponent.map(({ key }) => key)).size, String(exponent)).toBe(2);
+		expect(new Set(ofExponent.map(({ res64 }) => res64)).size, String(exponent)).toBe(1);
 	}
 	expect(proved.filter(({ verified }) => verified === true).length).toBeGreaterThan(exponents.size / 2);
 	for (const node of [port, port + 1]) {

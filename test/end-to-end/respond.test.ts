@@ -13,7 +13,7 @@ function write(text: string): string {
 	return file;
 }
 
-test("if the function throws, the message is not answered, and the node continues", async () => {
+test("if the function throws, the error is logged with its line, and the node continues", async () => {
 	const file = write(`enumerate();\nfunction enumerate(): void {}\nexport default function respond(state: object, message: any) {
 	return message.data.length;\n}\n`);
 	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
@@ -24,24 +24,24 @@ test("if the function throws, the message is not answered, and the node continue
 });
 
 test("a saved file is used at once, and one that cannot be loaded changes nothing", async () => {
-	const answers = (id: string): string => `export const respond = (state, message) => {\n\tthrow new Error("${id}");\n};\n`;
-	const file = write(answers("first"));
+	const throwing = (id: string): string => `export const respond = (state, message) => {\n\tthrow new Error("${id}");\n};\n`;
+	const file = write(throwing("first"));
 	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
 	await node.logged("respond failed", { reason: "first" });
 	writeFileSync(file, "export const respond = (;\n");
 	await node.logged("respond failed", { at: `${file}:1` });
-	writeFileSync(file, answers("second"));
+	writeFileSync(file, throwing("second"));
 	await node.logged("respond reloaded");
 	await node.logged("respond failed", { reason: "second" });
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
 test.for([
-	["syntax", "export default function respond() {\n\treturn [;\n}\n", /mine\.ts:2: /],
-	["what Node cannot strip", "\n\nenum Kind { A }\n", /mine\.ts:3: TypeScript enum/],
-] as const)("%s is reported before the node starts", async ([, text, says]) => {
+	["a syntax error", "export default function respond() {\n\treturn [;\n}\n", /mine\.ts:2: /],
+	["TypeScript that Node cannot strip", "\n\nenum Kind { A }\n", /mine\.ts:3: TypeScript enum/],
+] as const)("%s is reported before the node starts", async ([, text, message]) => {
 	const command = bed.run(["--respond", write(text), "--data-dir", bed.folder()]);
 	expect(await command.ended).toEqual({ code: 1, signal: null });
 	expect([command.stdout, command.stderr]).toEqual(["", expect.stringMatching(/^gimps-node: --respond: [^\n]+\n$/)]);
-	expect(command.stderr).toMatch(says);
+	expect(command.stderr).toMatch(message);
 });

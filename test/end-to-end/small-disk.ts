@@ -7,7 +7,7 @@ import { descendants } from "./process-tree.ts";
 
 /** The reason if this machine cannot have such a disk, otherwise undefined. */
 export function diskObstacle(): string | undefined {
-	if (process.platform !== "linux") return "mount namespaces are Linux's";
+	if (process.platform !== "linux") return "mount namespaces need Linux";
 	if (process.getuid?.() !== 0) return "only root may mount";
 	for (const tool of ["unshare", "nsenter"])
 		if (spawnSync(tool, ["--version"]).error !== undefined) return `there is no ${tool} (util-linux)`;

@@ -1,7 +1,7 @@
 // Reads the batches of a journal from a node's folder, as their numbers and signatures.
 import { DatabaseReader } from "../../src/storage/reader.ts";
 
-export function keptBatches(folder: string, key: string): string[] {
+export function storedBatches(folder: string, key: string): string[] {
 	const reader = new DatabaseReader(folder);
 	try {
 		return [...reader.batches({ key })].map(({ seq, sig }) => `${seq} ${sig}`);

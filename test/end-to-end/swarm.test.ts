@@ -5,17 +5,16 @@ import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { DatabaseReader } from "../../src/storage/reader.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
-import { loadDht } from "../../src/net/swarm/dht.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
-import { openDht } from "../../src/net/swarm/dht.ts";
+import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { type DaemonProcess, CLI } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { SwarmStranger } from "./swarm-stranger.ts";
+import { DhtAttacker } from "./dht-attacker.ts";
 import { until } from "./until.ts";
 
 const TEST_TIMEOUT_MS = 400_000;
-const PATIENCE_MS = 100_000;
+const TIMEOUT_MS = 100_000;
 
 /** Null if the optional packages are not installed. */
 const dht = await loadDht().catch((error: Error) => {
@@ -24,22 +23,22 @@ const dht = await loadDht().catch((error: Error) => {
 });
 
 const port = await freePorts(4);
-const closeTable = dht === null ? undefined : await openDht({ package: dht, host: "127.0.0.1", port });
+const closeDht = dht === null ? undefined : await openDht({ package: dht, host: "127.0.0.1", port });
 const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
 
 const bed = new TestBed();
 afterEach(() => bed.close());
-afterAll(() => closeTable?.());
+afterAll(() => closeDht?.());
 
 /** Hides the TCP port. Otherwise all nodes on this machine would connect over TCP as soon as they learn the address. */
-const NOBODY_THERE = "127.0.0.1:1";
+const DEAD_ADDRESS = "127.0.0.1:1";
 
 async function linksOf(node: DaemonProcess): Promise<string[]> {
 	return (await node.state()).links.map(({ way }) => way).sort();
 }
 
 test.skipIf(dht === null)(
-	"nodes of TCP, of the swarm and of both search as one, and a peer of the base protocol notices nothing",
+	"nodes that use TCP, the DHT or both search together, and a base-protocol peer is served as usual",
 	async () => {
 		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "25"];
 		const [folders, ports] = [
@@ -51,19 +50,19 @@ test.skipIf(dht === null)(
 		const starts = [
 			start(0, []),
 			start(1, [...joining, "--peers", String(ports[0])]),
-			start(2, [...joining, "--advertise", NOBODY_THERE]),
+			start(2, [...joining, "--advertise", DEAD_ADDRESS]),
 		] as const;
 		const [plain, both, swarm] = await Promise.all(starts);
 		const base = await bed.peer({ port: ports[1]! }, 7_000);
 		await until(
-			"they are linked, each in its way",
+			"each has links of the expected kinds",
 			async () => {
 				const ways = [await linksOf(plain), await linksOf(both), await linksOf(swarm)];
 				return JSON.stringify(ways) === JSON.stringify([["tcp"], ["punched", "tcp", "tcp"], ["punched"]]);
 			},
-			PATIENCE_MS,
+			TIMEOUT_MS,
 		);
-		const pagesOf = (index: number): Set<string> => {
+		const batchesOf = (index: number): Set<string> => {
 			const reader = new DatabaseReader(join(folders[index]!, `node-${ports[index]}`));
 			try {
 				return new Set([...reader.batches()].map(({ key, seq, sig }) => `${key} ${seq} ${sig}`));
@@ -72,22 +71,22 @@ test.skipIf(dht === null)(
 			}
 		};
 		const written = await until(
-			"all three have written pages",
+			"all three have written batches",
 			() => {
-				const pages = [0, 1, 2].flatMap((index) => [...pagesOf(index)]);
-				return new Set(pages.map((page) => page.split(" ", 1)[0])).size === 3 && pages;
+				const batches = [0, 1, 2].flatMap((index) => [...batchesOf(index)]);
+				return new Set(batches.map((batch) => batch.split(" ", 1)[0])).size === 3 && batches;
 			},
-			PATIENCE_MS,
+			TIMEOUT_MS,
 		);
 		// They continue to sign batches in the meantime.
 		for (const index of [0, 1, 2])
 			await until(
 				"it has what the others had written",
 				() => {
-					const pages = pagesOf(index);
-					return written.every((page) => pages.has(page));
+					const batches = batchesOf(index);
+					return written.every((batch) => batches.has(batch));
 				},
-				PATIENCE_MS,
+				TIMEOUT_MS,
 			);
 		const fields = ["data", "msg_forwarder", "msg_id", "msg_originator", "msg_type", "ttl"];
 		expect(base.received.filter(({ msg_type }) => msg_type !== "PRIME").map((message) => Object.keys(message).sort())).toContainEqual(
@@ -99,7 +98,7 @@ test.skipIf(dht === null)(
 );
 
 test.skipIf(dht === null)(
-	"of a private network's node nobody reads anything without its key, and nobody speaks for another",
+	"a private network's node sends no message to a peer without the network key, and no peer can use another's id",
 	async () => {
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
@@ -107,32 +106,32 @@ test.skipIf(dht === null)(
 		const otherKey = join(bed.folder(), "other.key");
 		writeFileSync(otherKey, formatNetworkKey(randomBytes(32)));
 		const [closed, friend, open] = await Promise.all([bed.node(members), bed.node([...members, "--quiet"]), bed.node(joining)]);
-		await until("the two that share a key are linked", async () => (await linksOf(friend)).length === 1, PATIENCE_MS);
+		await until("the two that share a key are linked", async () => (await linksOf(friend)).length === 1, TIMEOUT_MS);
 		// This node is started last. When it reports that it found no other node, the others would have reported that as well.
 		const lonely = await bed.node([...joining, "--network-key", otherKey]);
-		const stranger = new SwarmStranger(dht!, port);
+		const attacker = new DhtAttacker(dht!, port);
 		const forged = { msg_type: "PING", msg_id: 1, msg_forwarder: 7_000, msg_originator: 7_000, ttl: 0, data: null };
 		const line = `${JSON.stringify(forged)}\n`;
 
 		const { key } = await closed.state();
-		expect(await stranger.say(line, key)).not.toContain("msg_type");
+		expect(await attacker.send(line, key)).not.toContain("msg_type");
 		await closed.logged("not of this network", { host: "127.0.0.1", reason: "no network key there" });
-		expect(await stranger.say(Buffer.alloc(33, 0x16), key)).not.toContain("msg_type");
+		expect(await attacker.send(Buffer.alloc(33, 0x16), key)).not.toContain("msg_type");
 		expect(closed.log.filter(({ msg }) => msg === "not of this network")).toHaveLength(1);
 		expect((await closed.state()).links).toHaveLength(1);
 
 		// Only a few silent connections are kept at a time. The others are closed before their timeout.
-		await until("some gave way", async () => {
-			await stranger.beSilent(DEFAULT_LIMITS.silentLinkLimit + 3, key);
+		await until("some silent connections were closed", async () => {
+			await attacker.openSilentStreams(DEFAULT_LIMITS.silentLinkLimit + 3, key);
 			const metrics = await (await fetch(`${closed.url}/metrics`)).text();
 			return Number(/reason="hung up in the handshake"[^}]*\} (\d+)/.exec(metrics)?.[1]) > 1;
 		});
 
-		expect(await stranger.say(line, (await open.state()).key)).toBe("");
+		expect(await attacker.send(line, (await open.state()).key)).toBe("");
 		await open.logged("fault", { code: "wrong-forwarder", forwarder: 7_000 });
 		expect(open.log.filter(({ msg }) => msg === "fault")).toHaveLength(1);
 		expect(await open.peers()).toEqual([]);
-		await stranger.close();
+		await attacker.close();
 		expect((await lonely.logged("nobody found"))["hint"]).toContain("the same network key");
 		expect([closed, friend].flatMap(({ log }) => log.filter(({ msg }) => msg === "nobody found"))).toEqual([]);
 	},
@@ -140,7 +139,7 @@ test.skipIf(dht === null)(
 );
 
 test.skipIf(dht === null)(
-	"whether the table answers where nodes meet is said when it changes",
+	"a node logs once that the DHT is unreachable, and once that it has reached it",
 	async () => {
 		const later = await freePorts();
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);

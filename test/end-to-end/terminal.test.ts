@@ -16,11 +16,11 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
-if (!hasScript) process.stderr.write("skipped: what is seen on a terminal, because there is no `script` of util-linux here\n");
+if (!hasScript) process.stderr.write("skipped: output on a terminal, because there is no `script` of util-linux here\n");
 
-const WHOLE_PICTURES = "\u001B[?1049h";
-const LINES_AGAIN = "\u001B[?1049l";
-const CURSOR_SHOWN = "\u001B[?25h";
+const ENTER_ALTERNATE_SCREEN = "\u001B[?1049h";
+const LEAVE_ALTERNATE_SCREEN = "\u001B[?1049l";
+const SHOW_CURSOR = "\u001B[?25h";
 const CTRL_C = "\u0003";
 
 /** Runs a command on a terminal with 100 columns and 30 rows, and prints the terminal's settings at the end. */
@@ -31,7 +31,7 @@ function onTerminal(args: readonly string[], env: Readonly<Record<string, string
 	return bed.run(["-qefc", line, "/dev/null"], {
 		program: ["script"],
 		tied: false,
-		isTypedInto: true,
+		hasStdin: true,
 		env: { TERM: "xterm-256color", SHELL: "/bin/sh", NO_COLOR: "", ...env },
 	});
 }
@@ -42,7 +42,7 @@ async function cluster(env: Readonly<Record<string, string>> = {}): Promise<{ st
 	return { started: onTerminal(args, env), port, folder };
 }
 
-const sees = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
+const untilShown = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 	until(`it shows ${what}`, () => {
 		if (what.test(started.stdout)) return true;
 		throw new Error(`not in ${JSON.stringify(started.stdout)}`);
@@ -50,17 +50,17 @@ const sees = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 
 test.skipIf(!hasScript)("a cluster shows the live view, and restores the terminal", async () => {
 	const { started, port, folder } = await cluster();
-	await sees(started, /\w+ and \w+\S* \S*met/);
-	await sees(started, /2 nodes, all well/);
-	expect(started.stdout).toContain(WHOLE_PICTURES);
+	await untilShown(started, /\w+ and \w+\S* \S*met/);
+	await untilShown(started, /2 nodes, all well/);
+	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
 	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C ends all/);
 	expect(started.stdout).not.toContain('"level"');
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
-	const after = started.stdout.split(LINES_AGAIN)[1];
+	const after = started.stdout.split(LEAVE_ALTERNATE_SCREEN)[1];
 	expect(after).toMatch(/^no primes in \d+ s; logs in .*node-\*\.log\r\nended with 0\r\n/);
 	expect(after).toMatch(/isig icanon .* echo /);
-	expect(started.stdout).toContain(CURSOR_SHOWN + LINES_AGAIN);
+	expect(started.stdout).toContain(SHOW_CURSOR + LEAVE_ALTERNATE_SCREEN);
 	const lines = readFileSync(join(folder, `node-${port}.log`), "utf8")
 		.trimEnd()
 		.split("\n");
@@ -69,13 +69,13 @@ test.skipIf(!hasScript)("a cluster shows the live view, and restores the termina
 
 test.skipIf(!hasScript)("the live view counts down to the eviction of a silent node", async () => {
 	const { started } = await cluster();
-	await sees(started, /\w+ and \w+\S* \S*met/);
+	await untilShown(started, /\w+ and \w+\S* \S*met/);
 	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
 	const { nodes } = (await (await fetch(`http://127.0.0.1:${dashboardPort}/cluster`)).json()) as ClusterState;
 	const pid = nodes[0]!.pid!;
 	process.kill(pid, "SIGSTOP");
 	try {
-		await sees(started, /silent for \d+ s, will be evicted in \d s/);
+		await untilShown(started, /silent for \d+ s, will be evicted in \d s/);
 	} finally {
 		process.kill(pid, "SIGCONT");
 	}
@@ -85,7 +85,7 @@ test.skipIf(!hasScript)("the live view counts down to the eviction of a silent n
 
 test.skipIf(!hasScript)("a cluster writes plain lines on a dumb terminal", async () => {
 	const { started } = await cluster({ TERM: "dumb" });
-	await sees(started, new RegExp(`\\d\\d:\\d\\d:\\d\\d \\d+ \\w+ met \\w+\r\n`));
+	await untilShown(started, new RegExp(`\\d\\d:\\d\\d:\\d\\d \\d+ \\w+ met \\w+\r\n`));
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
 	expect(started.stdout).not.toContain("\u001B");
@@ -99,16 +99,18 @@ test.skipIf(!hasScript)("a cluster that cannot start prints the reason below the
 	const started = onTerminal(["cluster", "--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", bed.folder()]);
 	await started.ended;
 	busy.close();
-	expect(started.stdout.split(LINES_AGAIN)[1]).toMatch(/^gimps-node: node \d+ did not start: port \d+ is in use: .*\r\nended with 1/);
+	expect(started.stdout.split(LEAVE_ALTERNATE_SCREEN)[1]).toMatch(
+		/^gimps-node: node \d+ did not start: port \d+ is in use: .*\r\nended with 1/,
+	);
 });
 
 test.skipIf(!hasScript)("a node writes coloured lines, or JSON with --log-format json", async () => {
 	const args = ["--workers", "0", "--data-dir", bed.folder(), "--port"];
 	const pretty = onTerminal([...args, String(await freePorts())]);
 	const json = onTerminal([...args, String(await freePorts()), "--log-format", "json"]);
-	// oxlint-disable-next-line no-control-regex -- the colours are what is looked for
-	await sees(pretty, /\d\d:\d\d:\d\d\u001B\[\S*m \u001B\[1m\d+ \w+\u001B\[22m \u001B\[32mlistens on port \d+/);
-	await sees(json, /^\{"level":"info","time":"[^"]+","node":\d+,"host":/m);
+	// oxlint-disable-next-line no-control-regex -- the pattern matches colour codes
+	await untilShown(pretty, /\d\d:\d\d:\d\d\u001B\[\S*m \u001B\[1m\d+ \w+\u001B\[22m \u001B\[32mlistens on port \d+/);
+	await untilShown(json, /^\{"level":"info","time":"[^"]+","node":\d+,"host":/m);
 	for (const started of [pretty, json]) started.child.stdin!.write(CTRL_C);
 	for (const started of [pretty, json]) {
 		await started.ended;
@@ -118,15 +120,15 @@ test.skipIf(!hasScript)("a node writes coloured lines, or JSON with --log-format
 
 test.skipIf(!hasScript)("status --watch runs until Ctrl-C, also if no node answers yet", async () => {
 	const watched = onTerminal(["status", "--watch", "--http", String(await freePorts())]);
-	await sees(watched, /nothing answers/);
+	await untilShown(watched, /nothing answers/);
 	watched.child.stdin!.write(CTRL_C);
 	await watched.ended;
-	expect(watched.stdout.split(LINES_AGAIN)[1]).toMatch(/^ended with 0/);
+	expect(watched.stdout.split(LEAVE_ALTERNATE_SCREEN)[1]).toMatch(/^ended with 0/);
 });
 
 test("--log-format pretty writes sentences to a pipe", async () => {
 	const node = bed.run(["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder(), "--log-format", "pretty"]);
-	await sees(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+\n.* started$/m);
+	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+\n.* started$/m);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
@@ -143,11 +145,11 @@ throw new Error("a bug");\n`,
 	const started = bed.run(["-qefc", `'${process.execPath}' '${file}'; stty -a`, "/dev/null"], {
 		program: ["script"],
 		tied: false,
-		isTypedInto: true,
+		hasStdin: true,
 		env: { TERM: "xterm-256color", SHELL: "/bin/sh" },
 	});
 	await started.ended;
-	const [picture, after] = started.stdout.split(LINES_AGAIN);
+	const [picture, after] = started.stdout.split(LEAVE_ALTERNATE_SCREEN);
 	expect(picture).toContain("a picture");
 	expect(after).toMatch(/Error: a bug[^]*isig icanon .* echo /);
 });

@@ -25,13 +25,13 @@ export class TestBed {
 		return started;
 	}
 
-	/** Starts a node with short periods and HTTP, by default on a free port and without compute processes. Resolves when it listens. */
+	/** Starts a node with short intervals and HTTP, by default on a free port and without compute processes. Resolves when it listens. */
 	async node(args: readonly string[] = [], options?: ProcessOptions): Promise<RunningNode> {
-		const given = args.indexOf("--port");
-		const port = given === -1 ? await freePorts() : Number(args[given + 1]);
+		const portIndex = args.indexOf("--port");
+		const port = portIndex === -1 ? await freePorts() : Number(args[portIndex + 1]);
 		// With the lowest priority the search would stop while other tests run.
 		const fixed = ["--http", "0", "--data-dir", this.folder(), "--nice", "0", ...QUICK];
-		const chosen = [...(given === -1 ? ["--port", String(port)] : []), ...(args.includes("--workers") ? [] : ["--workers", "0"])];
+		const chosen = [...(portIndex === -1 ? ["--port", String(port)] : []), ...(args.includes("--workers") ? [] : ["--workers", "0"])];
 		const defaults = fixed.flatMap((name, index) => (index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : []));
 		return Object.assign(await this.run([...chosen, ...defaults, ...args], options).listening(), { port });
 	}

@@ -1,4 +1,4 @@
-// npm run bench:together -- --nodes 1,2,4: measures how long this number of nodes takes to complete a range, from their start to their end.
+// npm run bench:together -- --nodes 1,2,4: measures how long 1, 2 and 4 nodes take to complete a range, from their start to their end.
 // Each run uses new folders. Prints the time, the processor time, and how many tests were repeated.
 // With --apart it also measures nodes that are not connected, each with the whole range. Their time, divided by their number, is what perfect sharing would
 // take, since several busy processors are often slower than a single one.
@@ -28,13 +28,13 @@ const TICK_SECONDS = 1 / Number(execFileSync("getconf", ["CLK_TCK"], { encoding:
 interface Outcome {
 	readonly seconds: number;
 	/** The time from the first log line to "range settled", for all nodes together. */
-	readonly settledSeconds: number;
+	readonly resolvedSeconds: number;
 	readonly records: number;
 	readonly exponents: number;
 	readonly tests: number;
 }
 
-/** The number of test results of all nodes, and the number of different exponents. Factors are not counted. */
+/** Counts the records in the first node's database, their different exponents, and the records that are test results rather than factors. */
 function recorded(folders: readonly string[]): { readonly records: number; readonly exponents: number; readonly tests: number } {
 	const [first] = folders;
 	if (first === undefined) throw new Error("no node");
@@ -48,7 +48,7 @@ function recorded(folders: readonly string[]): { readonly records: number; reado
 	}
 }
 
-async function settle(count: number, { isApart = false } = {}): Promise<Outcome> {
+async function runNodes(count: number, { isApart = false } = {}): Promise<Outcome> {
 	const folder = mkdtempSync(join(tmpdir(), "together-"));
 	const first = await freePorts(count);
 	const started = performance.now();
@@ -66,7 +66,7 @@ async function settle(count: number, { isApart = false } = {}): Promise<Outcome>
 		const times = nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)));
 		const begun = Math.min(...nodes.map(({ log }) => Date.parse(log[0]?.time ?? "")));
 		const folders = nodes.map((_, index) => join(folder, `node-${first + index}`));
-		return { seconds, settledSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
+		return { seconds, resolvedSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
 	} finally {
 		for (const node of nodes) if (!node.hasEnded) await node.end("SIGKILL");
 		rmSync(folder, { recursive: true });
@@ -84,17 +84,19 @@ let base: number | undefined;
 for (let round = 1; round <= Number(values.rounds); round++) {
 	for (const count of counts) {
 		const before = childSeconds();
-		const { seconds, settledSeconds, records, exponents, tests } = await settle(count);
+		const { seconds, resolvedSeconds, records, exponents, tests } = await runNodes(count);
 		if (count === counts[0]) base = seconds;
 		const ratio = (seconds / (base ?? seconds)).toFixed(3);
 		const busy = (childSeconds() - before).toFixed(1);
 		console.log(
-			`${count} node${count === 1 ? "" : "s"}: ${seconds.toFixed(1)} s (${ratio}), settled after ${settledSeconds.toFixed(1)} s; ` +
+			`${count} node${count === 1 ? "" : "s"}: ${seconds.toFixed(1)} s (${ratio}), resolved after ${resolvedSeconds.toFixed(1)} s; ` +
 				`processor ${busy} s; ${records} records, ${tests} tests of ${exponents} exponents`,
 		);
 		if (values.apart && count > 1) {
-			const apart = (await settle(count, { isApart: true })).seconds / count;
-			console.log(`${count} nodes apart: an nth of their time is ${apart.toFixed(1)} s (${(apart / (base ?? apart)).toFixed(3)})`);
+			const apart = (await runNodes(count, { isApart: true })).seconds / count;
+			console.log(
+				`${count} nodes apart: their time divided by ${count} is ${apart.toFixed(1)} s (${(apart / (base ?? apart)).toFixed(3)})`,
+			);
 		}
 	}
 }

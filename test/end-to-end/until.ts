@@ -3,20 +3,20 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** A generous limit, which only failing tests reach. */
-export const PATIENCE_MS = 100_000;
-const LOOK_EVERY_MS = 20;
+export const TIMEOUT_MS = 100_000;
+const POLL_INTERVAL_MS = 20;
 
 /**
  * Resolves with the first result that is neither false nor undefined. A condition that throws does not hold yet.
- * whyHopeless: returns the reason once waiting is pointless, such as the last lines of a process that has ended.
+ * abortReason: returns the reason once waiting is pointless, such as the last lines of a process that has ended.
  */
 export async function until<T>(
 	what: string,
 	condition: () => T | false | undefined | Promise<T | false | undefined>,
-	patienceMs: number = PATIENCE_MS,
-	whyHopeless: () => string | undefined = () => undefined,
+	timeoutMs: number = TIMEOUT_MS,
+	abortReason: () => string | undefined = () => undefined,
 ): Promise<T> {
-	const deadline = performance.now() + patienceMs;
+	const deadline = performance.now() + timeoutMs;
 	let reason = "";
 	for (;;) {
 		try {
@@ -26,9 +26,9 @@ export async function until<T>(
 		} catch (error) {
 			reason = `: ${String(error)}`;
 		}
-		const hopeless = whyHopeless();
-		if (hopeless !== undefined) throw new Error(`stopped waiting until ${what}: ${hopeless}`);
-		if (performance.now() > deadline) throw new Error(`timed out after ${patienceMs / 1_000} s waiting until ${what}${reason}`);
-		await sleep(LOOK_EVERY_MS);
+		const whyAborted = abortReason();
+		if (whyAborted !== undefined) throw new Error(`stopped waiting until ${what}: ${whyAborted}`);
+		if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
+		await sleep(POLL_INTERVAL_MS);
 	}
 }

@@ -44,10 +44,10 @@ trap 'rm -rf "$data"' EXIT
 failed=0
 arm() { "$node" dist/cli/main.js "$@"; }
 x64() { node bin/gimps-node.js "$@"; }
-# trial DESCRIPTION COMMAND...
-trial() {
+# run_test DESCRIPTION COMMAND...
+run_test() {
 	local started=$SECONDS outcome=""
-	"${@:2}" >"$data/said" 2>&1 || { outcome=": FAILED: $(tail -n 3 "$data/said")"; failed=1; }
+	"${@:2}" >"$data/output" 2>&1 || { outcome=": FAILED: $(tail -n 3 "$data/output")"; failed=1; }
 	echo "ARM: $1 ($((SECONDS - started)) s)$outcome"
 }
 
@@ -63,7 +63,7 @@ proofs() {
 		x64 test 9697 --type prp --proof "$data/x64.proof" --data-dir "$data/x64" && arm verify "$data/x64.proof" &&
 		cmp "$data/arm.proof" "$data/x64.proof"
 }
-hunt() {
+shared_search() {
 	local range=(--from 4200 --to 4500 --exit-when-done --nice 0 --log-level warn)
 	arm run --port 5801 "${range[@]}" --data-dir "$data/arm" &
 	local other=$!
@@ -72,8 +72,8 @@ hunt() {
 	x64 run --port 5802 --peers 5801 "${range[@]}" --data-dir "$data/x64" && wait $other &&
 		diff <(x64 results --all --port 5801 --data-dir "$data/arm" | grep -o '"exponent":[0-9]*' | sort -u) <(x64 results --all --port 5802 --data-dir "$data/x64" | grep -o '"exponent":[0-9]*' | sort -u)
 }
-trial "Node starts, and is one for ARM" test "$("$node" -p process.arch)" = arm64
-trial "test gives the right residue with three kernels" kernels
-trial "proofs are those of x64 to the byte, and hold both ways" proofs
-trial "a node settles a range together with one on x64" hunt
+run_test "Node for ARM starts" test "$("$node" -p process.arch)" = arm64
+run_test "test gives the right residue with three kernels" kernels
+run_test "proofs are identical to those of x64, and each verifies the other's" proofs
+run_test "a node completes a range together with one on x64" shared_search
 exit $failed

@@ -1,6 +1,6 @@
 // npm run bench:visitors: measures the processor time that 100 visitors who only listen cost a network like that of `npm start`. Each is the node of a
-// browser tab without its tests. All are connected to one node, and to two random others. Needs Linux. With -- TABS SECONDS another number, and another time
-// for each of the three measurements: without the visitors, with them, and without them again.
+// browser tab without its tests. All are connected to one node, and to two random others. Needs Linux. -- TABS SECONDS sets their number, and the duration
+// of each of the three measurements: without the visitors, with them, and without them again.
 import { generateKeyPairSync, hash, randomBytes, sign } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,9 +24,9 @@ const [TABS = 100, SECONDS = 60] = process.argv.slice(2).map(Number);
 /** The options of `npm start`. */
 const NETWORK = { nodes: 12, searchers: 4, links: 3, "prime-ttl": 5, throttle: 25 };
 const PRIME_TTL = 5;
-const SETTLES_MS = 20_000;
+const WARM_UP_MS = 20_000;
 
-const secondsOf = (pid: number): number => {
+const cpuSecondsOf = (pid: number): number => {
 	const text = readFileSync(`/proc/${pid}/stat`, "utf8");
 	const [user, system] = text
 		.slice(text.lastIndexOf(")") + 2)
@@ -105,25 +105,25 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 				"await-drain": ({ link }) => later({ type: "drained", link }),
 			},
 			storage: {
-				write: ({ batches: kept = [] }, _isDurable, done) => {
-					for (const { batch } of kept) batches.set(`${batch.key} ${batch.seq}`, batch);
+				write: ({ batches: written = [] }, _isDurable, done) => {
+					for (const { batch } of written) batches.set(`${batch.key} ${batch.seq}`, batch);
 					done(null);
 				},
-				"read-batches": ({ id: order, wants }) => {
+				"read-batches": ({ id: requestId, wants }) => {
 					const found = wants.flatMap(([owner, from, count]) =>
 						Array.from({ length: count }, (_, index) => batches.get(`${owner} ${from + index}`) ?? []).flat(),
 					);
-					later({ type: "batches-read", id: order, batches: found, bytes: 0, remaining: [] });
+					later({ type: "batches-read", id: requestId, batches: found, bytes: 0, remaining: [] });
 				},
 			},
 			// The cluster is honest, and signatures cost the visitor's device, not the nodes.
 			signatures: {
-				verify: ({ id: order }) => later({ type: "verified", id: order, isValid: true }),
-				"verify-batches": ({ id: order, batches: some }) => {
+				verify: ({ id: requestId }) => later({ type: "verified", id: requestId, isValid: true }),
+				"verify-batches": ({ id: requestId, batches: some }) => {
 					const answers = some.map(batchText).map((text) => ({ hash: hashOf(text), bytes: byteLength(text) }));
-					later({ type: "batches-verified", id: order, answers });
+					later({ type: "batches-verified", id: requestId, answers });
 				},
-				"verify-leases": ({ id: order, leases }) => later({ type: "leases-verified", id: order, answers: leases.map(() => true) }),
+				"verify-leases": ({ id: requestId, leases }) => later({ type: "leases-verified", id: requestId, answers: leases.map(() => true) }),
 			},
 			engine: {
 				test: ignore,
@@ -146,24 +146,24 @@ const folder = mkdtempSync(join(tmpdir(), "gimps-visitors-"));
 const [first, http, visitors] = [await freePorts(32), await freePorts(), await freePorts()];
 const options = { ...NETWORK, "base-port": first, http, visitors, "data-dir": folder };
 const cluster = new DaemonProcess(["cluster", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
-const ask = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
+const get = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 try {
 	const nodes = await until("all nodes run", async () => {
-		const state = await ask<ClusterState>("cluster");
+		const state = await get<ClusterState>("cluster");
 		return state.nodes.every(({ pid }) => pid !== null) && state.nodes;
 	});
 	const ids = nodes.map(({ id }) => id);
 	const busy = ids.at(-1);
-	const linksOf = async (id: number): Promise<number> => (await ask<NodeState>(`${id}/state`)).links.length;
+	const linksOf = async (id: number): Promise<number> => (await get<NodeState>(`${id}/state`)).links.length;
 	await until("all nodes are connected", async () => (await Promise.all(ids.map(linksOf))).every((links) => links >= 3));
-	await sleep(SETTLES_MS);
+	await sleep(WARM_UP_MS);
 	/** Shares of a core: of the node with all visitors, of the other nodes on average, and of the process that runs the cluster. */
 	const measure = async (): Promise<number[]> => {
 		const all = [nodes.at(-1)!.pid!, ...nodes.slice(0, -1).map(({ pid }) => pid!), cluster.pid];
-		const before = all.map(secondsOf);
+		const before = all.map(cpuSecondsOf);
 		const begun = performance.now();
 		await sleep(SECONDS * 1_000);
-		const shares = all.map((pid, place) => (secondsOf(pid) - before[place]!) / ((performance.now() - begun) / 1_000));
+		const shares = all.map((pid, index) => (cpuSecondsOf(pid) - before[index]!) / ((performance.now() - begun) / 1_000));
 		const others = shares.slice(1, -1);
 		return [shares[0]!, others.reduce((sum, share) => sum + share, 0) / others.length, shares.at(-1)];
 	};
@@ -177,19 +177,19 @@ try {
 		const others = ids.slice(0, -1).toSorted(() => Math.random() - 0.5);
 		return openTab(`ws://127.0.0.1:${visitors}/`, [busy, ...others.slice(0, 2)], `tab${index}`);
 	});
-	await sleep(SETTLES_MS);
+	await sleep(WARM_UP_MS);
 	console.log(
 		`${await linksOf(busy)} links at the node, ${(await Promise.all(ids.map(linksOf))).reduce((sum, links) => sum + links, 0)} in all`,
 	);
 	const withThem = await measure();
 	show(`with ${TABS} visitors`, withThem);
 	for (const close of tabs) close();
-	await sleep(SETTLES_MS);
+	await sleep(WARM_UP_MS);
 	const after = await measure();
 	show("without them again", after);
 	show(
 		"difference",
-		withThem.map((share, place) => share - (without[place]! + after[place]!) / 2),
+		withThem.map((share, index) => share - (without[index]! + after[index]!) / 2),
 	);
 } finally {
 	await cluster.end("SIGTERM");

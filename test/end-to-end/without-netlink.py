@@ -1,10 +1,10 @@
 """Runs a command whose system refuses to list network interfaces, as Android does: python3 without-netlink.py COMMAND ARGS.
-By a seccomp filter for the system call socket(2), where its first argument is AF_NETLINK."""
+A seccomp filter makes socket(2) fail if its first argument is AF_NETLINK."""
 import ctypes, os, platform, struct, sys
 
 SOCKET, AF_NETLINK, EACCES = {"x86_64": 41, "aarch64": 198}[platform.machine()], 16, 13
 LOAD, IF_EQUAL, RETURN = 0x20, 0x15, 0x06
-# Code, where to jump if equal, where if not, value. The call's number stands at byte 0, its first argument at 16.
+# BPF instructions: opcode, jump if equal, jump if not, value. The system call's number is at byte 0, its first argument at 16.
 steps = [(LOAD, 0, 0, 0), (IF_EQUAL, 0, 3, SOCKET), (LOAD, 0, 0, 16), (IF_EQUAL, 0, 1, AF_NETLINK), (RETURN, 0, 0, 0x50000 | EACCES), (RETURN, 0, 0, 0x7FFF0000)]
 code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
 program = ctypes.create_string_buffer(struct.pack("HL", len(steps), ctypes.addressof(code)))

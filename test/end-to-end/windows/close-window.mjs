@@ -9,7 +9,7 @@ const text = (words) => ffi.getRawPointer(Buffer.from(`${words}\0`));
 const CTRL_CLOSE_EVENT = 2n;
 const ALL_ACCESS = 0x1f_ffff;
 /** Windows waits five seconds. On a busy machine the time is extended in proportion to the load. */
-const PATIENCE_MS = Math.ceil(5_000 * Math.max(1, busyness()));
+const TIMEOUT_MS = Math.ceil(5_000 * Math.max(1, loadFactor()));
 
 call("FreeConsole", "i32")();
 if (call("AttachConsole", "i32", "u32")(Number(process.argv[2])) === 0) throw new Error("it has no console");
@@ -26,14 +26,14 @@ for (const pid of list.slice(0, count)) {
 	const handle = call("OpenProcess", "u64", "u32", "i32", "u32")(ALL_ACCESS, 0, pid);
 	if (handle === 0n) continue;
 	call("CreateRemoteThread", "u64", "u64", "u64", "u64", "u64", "u64", "u32", "u64")(handle, 0n, 0n, routine, CTRL_CLOSE_EVENT, 0, 0n);
-	if (call("WaitForSingleObject", "u32", "u64", "u32")(handle, PATIENCE_MS) === 0) continue;
+	if (call("WaitForSingleObject", "u32", "u64", "u32")(handle, TIMEOUT_MS) === 0) continue;
 	call("TerminateProcess", "i32", "u64", "u32")(handle, 1);
 	killed.push(pid);
 }
 process.stdout.write(`${JSON.stringify(killed)}\n`);
 
 /** Measures the load: how many times longer 0.2 s of computing takes than on an idle machine. */
-function busyness() {
+function loadFactor() {
 	const [started, spent] = [performance.now(), process.cpuUsage()];
 	while (process.cpuUsage(spent).user < 200_000);
 	return (performance.now() - started) / 200;

@@ -1,4 +1,4 @@
-// Runs on Windows: launch.cjs FILE ARGS...: a Node whose output goes to FILE.out and FILE.err. What Wine hands on from outside, Node cannot use.
+// Runs on Windows: launch.cjs FILE ARGS...: runs Node with its output in FILE.out and FILE.err, because Node cannot use the pipes that Wine inherits from Linux.
 const { openSync } = require("node:fs");
 const { spawn } = require("node:child_process");
 

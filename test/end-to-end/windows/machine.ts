@@ -9,26 +9,26 @@ import { descendants } from "../process-tree.ts";
 import { until } from "../until.ts";
 
 const HOME = "users/Jörg Müller";
-/** A program that starts under Wine on a busy machine takes a minute. */
-const START_PATIENCE_MS = 180_000;
+/** On a busy machine a program can take a minute to start under Wine. */
+const START_TIMEOUT_MS = 180_000;
 /** How many characters of a console's output are kept for error messages. */
 const LAST_OUTPUT = 2_000;
 const NODE = "C:\\Program Files\\nodejs\\node.exe";
 
 /** The first process of a console writes its process id to this file. */
-const NOTE = `
+const PID_WRITER_SOURCE = `
 const { FIRST_PID_IN: file } = process.env;
 delete process.env.FIRST_PID_IN;
 if (file) require("node:fs").writeFileSync(file, String(process.pid));
 `;
 
-export interface Done {
+export interface RunResult {
 	readonly status: number | null;
 	readonly stdout: string;
 	readonly stderr: string;
 }
 
-interface Where {
+interface RunOptions {
 	/** The working folder, relative to the user's folder. */
 	readonly folder?: string;
 	readonly env?: Readonly<Record<string, string>>;
@@ -58,7 +58,7 @@ export class WindowsMachine {
 		spawnSync("find", [machine.path(), "-mindepth", "1", "-maxdepth", "1", ...others, "-exec", "rm", "-rf", "{}", "+"]);
 		for (const name of ["launch.cjs", "close-window.mjs", "scanner.mjs"])
 			copyFileSync(fileURLToPath(new URL(name, import.meta.url)), join(drive, name));
-		writeFileSync(join(drive, "note.cjs"), NOTE);
+		writeFileSync(join(drive, "note.cjs"), PID_WRITER_SOURCE);
 		return machine;
 	}
 
@@ -83,25 +83,25 @@ export class WindowsMachine {
 	}
 
 	/** Runs Node with these arguments until it ends. */
-	async run(args: readonly string[], where: Where = {}): Promise<Done> {
-		const name = where.output ?? `output-${this.#runs++}`;
-		const child = this.#spawn(["wine", NODE, "C:\\launch.cjs", this.windowsPath(name), ...args], where, ["ignore", "ignore", "ignore"]);
+	async run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
+		const name = options.output ?? `output-${this.#runs++}`;
+		const child = this.#spawn(["wine", NODE, "C:\\launch.cjs", this.windowsPath(name), ...args], options, ["ignore", "ignore", "ignore"]);
 		const [status] = (await once(child, "exit")) as [number | null];
 		const read = (end: string): string => readFileSync(this.path(`${name}.${end}`), "utf8");
 		return { status, stdout: read("out"), stderr: read("err") };
 	}
 
 	/** Runs Node with these arguments in a console window. */
-	openConsole(args: readonly string[], where: Where = {}): Console {
-		const note = `console-${this.#runs++}`;
-		const env = { ...where.env, NODE_OPTIONS: "--require=C:\\note.cjs", FIRST_PID_IN: this.windowsPath(note) };
-		const child = this.#spawn(["wine", NODE, ...args], { ...where, env }, ["pipe", "pipe", "inherit"], true);
-		return new Console(this, child, this.path(note));
+	openConsole(args: readonly string[], options: RunOptions = {}): Console {
+		const pidFile = `console-${this.#runs++}`;
+		const env = { ...options.env, NODE_OPTIONS: "--require=C:\\note.cjs", FIRST_PID_IN: this.windowsPath(pidFile) };
+		const child = this.#spawn(["wine", NODE, ...args], { ...options, env }, ["pipe", "pipe", "inherit"], true);
+		return new Console(this, child, this.path(pidFile));
 	}
 
 	/** Runs a Linux command inside the machine. Throws if it fails. */
 	linux(...command: string[]): void {
-		const [file, ...args] = this.#entering(command, {});
+		const [file, ...args] = this.#commandInside(command, {});
 		const done = spawnSync(file!, args, { encoding: "utf8" });
 		if (done.status !== 0) throw new Error(`failed: ${command.join(" ")}\n${done.stderr}`);
 	}
@@ -115,7 +115,7 @@ export class WindowsMachine {
 		mkdirSync(join(this.#root, "tmp"), { mode: 0o1777 });
 	}
 
-	#entering(command: readonly string[], { folder = "", env = {} }: Where): string[] {
+	#commandInside(command: readonly string[], { folder = "", env = {} }: RunOptions): string[] {
 		const variables = {
 			PATH: "/usr/bin:/bin",
 			HOME: "/root",
@@ -144,8 +144,8 @@ export class WindowsMachine {
 		];
 	}
 
-	#spawn(command: readonly string[], where: Where, stdio: ("ignore" | "inherit" | "pipe")[], onTerminal = false): ChildProcess {
-		const [file, ...args] = this.#entering(command, where);
+	#spawn(command: readonly string[], options: RunOptions, stdio: ("ignore" | "inherit" | "pipe")[], onTerminal = false): ChildProcess {
+		const [file, ...args] = this.#commandInside(command, options);
 		if (!onTerminal) return spawn(file!, args, { stdio });
 		const quoted = [file!, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
 		// The terminal must exist as long as a process can write to it.
@@ -153,24 +153,24 @@ export class WindowsMachine {
 	}
 }
 
-/** Returns all processes of a console, because the first one may end before those that it has started. */
+/** A console window with all its processes. The first one may end before those that it has started. */
 export class Console {
 	readonly #machine: WindowsMachine;
 	readonly #terminal: ChildProcess;
-	readonly #note: string;
+	readonly #pidFile: string;
 	#lastOutput = "";
 
-	constructor(machine: WindowsMachine, terminal: ChildProcess, note: string) {
+	constructor(machine: WindowsMachine, terminal: ChildProcess, pidFile: string) {
 		this.#machine = machine;
 		this.#terminal = terminal;
-		this.#note = note;
+		this.#pidFile = pidFile;
 		terminal.stdout!.setEncoding("utf8").on("data", (text: string) => (this.#lastOutput = (this.#lastOutput + text).slice(-LAST_OUTPUT)));
 	}
 
 	/** Like until(), but fails as soon as the program has ended, with its last lines. */
 	until<T>(what: string, condition: () => T | false | undefined | Promise<T | false | undefined>): Promise<T> {
 		const hasEnded = (): boolean => this.#terminal.exitCode !== null || this.#terminal.signalCode !== null;
-		return until(what, condition, START_PATIENCE_MS, () => (hasEnded() ? `the program has ended:\n${this.#lastOutput}` : undefined));
+		return until(what, condition, START_TIMEOUT_MS, () => (hasEnded() ? `the program has ended:\n${this.#lastOutput}` : undefined));
 	}
 
 	pressCtrlC(): void {
@@ -179,7 +179,7 @@ export class Console {
 
 	/** Closes the console. Returns how many of its processes were killed because they did not end within five seconds. */
 	async closeWindow(): Promise<number> {
-		const pid = await until("its first process is there", () => readFileSync(this.#note, "utf8") || undefined);
+		const pid = await until("its first process is there", () => readFileSync(this.#pidFile, "utf8") || undefined);
 		const { status, stdout, stderr } = await this.#machine.run(["C:\\close-window.mjs", pid]);
 		if (status !== 0) throw new Error(stderr);
 		return (JSON.parse(stdout) as unknown[]).length;

@@ -10,7 +10,7 @@ import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { KERNEL_CHOICES } from "../../../src/engine/limits.ts";
 import { freePorts } from "../ports.ts";
 import { until } from "../until.ts";
-import { type Console, type Done, WindowsMachine } from "./machine.ts";
+import { type Console, type RunResult, WindowsMachine } from "./machine.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const CLI = join(ROOT, "dist/cli/main.js");
@@ -20,7 +20,7 @@ const FOLDER =
 const CLONE = "gimps node";
 const PROGRAM = ["bin\\gimps-node.js"];
 const NPM = "C:\\Program Files\\nodejs\\node_modules\\npm\\bin\\npm-cli.js";
-const PATIENCE_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 
 /** A version of Node that package.json pins, with the npm packages that have it. */
 interface Pinned {
@@ -36,14 +36,14 @@ const open = (): Promise<WindowsMachine> => WindowsMachine.open(join(FOLDER, "ro
 let machine = await open();
 let failed = 0;
 try {
-	await trial("a clone is built", build);
-	await trial("the archive works by its own Node, and a double click asks for name and workers", archive);
+	await runTest("a clone is built", build);
+	await runTest("the archive runs with its own Node, and a double click asks for name and workers", archive);
 	if (failed === 0) {
-		await trial("npm start: twelve nodes and the page; Ctrl-C ends them in order, and a closed window does", cluster);
-		await trial("test gives the right residue with each kernel", kernels);
-		await trial("work goes on after a closed window, beside a virus scanner, and its proof holds", work);
-		await trial("work waits on a full disk, and loses nothing", fullDisk);
-		await trial("two nodes with one on Linux between them complete a range", searchTogether);
+		await runTest("npm start: twelve nodes and the page; Ctrl-C or closing the window stops them cleanly", cluster);
+		await runTest("test gives the right residue with each kernel", kernels);
+		await runTest("work resumes after its window was closed, despite a virus scanner, and its proof is valid", work);
+		await runTest("work waits on a full disk, and loses nothing", fullDisk);
+		await runTest("two nodes with one on Linux between them complete a range", searchTogether);
 	}
 } finally {
 	await machine.close();
@@ -51,17 +51,17 @@ try {
 process.exitCode = failed === 0 ? 0 : 1;
 
 /** A failed test is repeated once, in case the machine was suspended for a moment. */
-async function trial(what: string, act: () => Promise<string | void>): Promise<void> {
+async function runTest(what: string, act: () => Promise<string | void>): Promise<void> {
 	const started = performance.now();
-	const say = (outcome: string | void): void => {
+	const report = (outcome: string | void): void => {
 		const took = `${Math.round((performance.now() - started) / 1_000)} s`;
 		process.stdout.write(`Windows: ${what} (${took})${outcome ? `: ${outcome}` : ""}\n`);
 	};
 	for (const verdict of ["needed a second try", "FAILED"]) {
 		try {
-			return say(await act());
+			return report(await act());
 		} catch (error) {
-			say(`${verdict}: ${error instanceof Error ? error.message : String(error)}`);
+			report(`${verdict}: ${error instanceof Error ? error.message : String(error)}`);
 			// All its remaining processes are ended.
 			await machine.close();
 			machine = await open();
@@ -70,8 +70,8 @@ async function trial(what: string, act: () => Promise<string | void>): Promise<v
 	failed++;
 }
 
-function check(holds: boolean, what: string): void {
-	if (!holds) throw new Error(what);
+function check(condition: boolean, what: string): void {
+	if (!condition) throw new Error(what);
 }
 
 /** All tests run in a folder whose name contains spaces and an umlaut. */
@@ -93,7 +93,7 @@ async function archive(): Promise<void> {
 	execFileSync("python3", ["-m", "zipfile", "-e", join(folder, file), machine.path()]);
 	const place = { folder: basename(file, ".zip") };
 	/** Starts a program like a double click. */
-	const start = (command: readonly string[], input: string): Promise<Done> => {
+	const start = (command: readonly string[], input: string): Promise<RunResult> => {
 		const options = `{ input: ${JSON.stringify(input)}, stdio: ["pipe", "inherit", "inherit"], timeout: 60_000 }`;
 		const code = `process.exit(require("node:child_process").spawnSync("cmd.exe", ${JSON.stringify(["/c", ...command])}, ${options}).status ?? 9)`;
 		return machine.run(["-e", code], place);
@@ -113,18 +113,18 @@ async function cluster(): Promise<void> {
 	const ports = [0, 1, 2, 3].map((place) => base + place);
 	const args = [NPM, "start", "--", "--base-port", String(base), "--http", String(http), "--generate-every", "2", "--log-format", "json"];
 	const where = { folder: CLONE, env: { GIMPS_NODE_DATA_DIR: machine.windowsPath("Zahlen für alle") } };
-	const ask = async (path: string, method = "GET"): Promise<Response> => {
+	const request = async (path: string, method = "GET"): Promise<Response> => {
 		const answer = await fetch(`http://127.0.0.1:${http}/${path}`, { method, signal: AbortSignal.timeout(5_000) });
 		check(answer.ok, `${path}: ${answer.status}`);
 		return answer;
 	};
-	const agree = (console: Console, least: number): Promise<unknown> =>
-		console.until(`four nodes agree on a prime from ${least} up`, async () => {
+	const agree = (console: Console, min: number): Promise<unknown> =>
+		console.until(`four nodes agree on a prime from ${min} up`, async () => {
 			const states = await Promise.all(
-				ports.map(async (port) => (await ask(`${port}/state`)).json() as Promise<{ biggest_prime: number }>),
+				ports.map(async (port) => (await request(`${port}/state`)).json() as Promise<{ biggest_prime: number }>),
 			);
 			const primes = new Set(states.map((state) => state.biggest_prime));
-			return primes.size === 1 && Math.max(...primes) >= least;
+			return primes.size === 1 && Math.max(...primes) >= min;
 		});
 	const stopped = (): number =>
 		ports.filter((port) =>
@@ -132,13 +132,13 @@ async function cluster(): Promise<void> {
 				.trimEnd()
 				.endsWith('"node stopped"}'),
 		).length;
-	const ended = (): Promise<unknown> => until("all four have ended in order", () => stopped() === 4);
+	const ended = (): Promise<unknown> => until("all four have stopped cleanly", () => stopped() === 4);
 
 	const first = machine.openConsole(args, where);
 	await agree(first, 31);
-	check((await (await ask("")).text()).includes("<script"), "there is no page");
-	await ask(`cluster/kill/${ports[1]}`, "POST");
-	await ask(`cluster/start/${ports[1]}`, "POST");
+	check((await (await request("")).text()).includes("<script"), "there is no page");
+	await request(`cluster/kill/${ports[1]}`, "POST");
+	await request(`cluster/start/${ports[1]}`, "POST");
 	await agree(first, 107);
 	first.pressCtrlC();
 	await ended();
@@ -169,9 +169,9 @@ function lucasLehmer(exponent: number): string {
 	return (s & 0xffff_ffff_ffff_ffffn).toString(16).toUpperCase().padStart(16, "0");
 }
 
-function primesFrom(least: number, count: number): number[] {
+function primesFrom(min: number, count: number): number[] {
 	const found: number[] = [];
-	for (let exponent = least; found.length < count; exponent++) if (isPrime(exponent)) found.push(exponent);
+	for (let exponent = min; found.length < count; exponent++) if (isPrime(exponent)) found.push(exponent);
 	return found;
 }
 
@@ -197,7 +197,7 @@ async function work(): Promise<void> {
 	check(readFileSync(machine.path(folder, "worktodo.txt"), "utf8") === "", "lines are left");
 	const verified = spawnSync(process.execPath, [CLI, "verify", machine.path(folder, "proof", `${long}-5.proof`)], { encoding: "utf8" });
 	check(verified.status === 0, verified.stderr);
-	check(Number((await scanner).stdout) > 10, "the scanner held nothing");
+	check(Number((await scanner).stdout) > 10, "the scanner locked too few files");
 }
 
 async function fullDisk(): Promise<void> {
@@ -218,11 +218,11 @@ async function fullDisk(): Promise<void> {
 		output: "full",
 	});
 	const results = join(inside, "results.json.txt");
-	await until("there is a result", () => (machine.linux("test", "-s", results), true), PATIENCE_MS);
+	await until("there is a result", () => (machine.linux("test", "-s", results), true), TIMEOUT_MS);
 	// The disk is filled repeatedly, because the program has reserved some space for its results.
 	const fill = (): void => machine.linux("sh", "-c", 'cat /dev/zero >>"$0/filler" 2>/dev/null || true', inside);
 	const isNoticed = (): boolean => readFileSync(machine.path("full.err"), "utf8").includes("is full: results wait");
-	await until("it says that the disk is full", () => (fill(), isNoticed()), PATIENCE_MS);
+	await until("it reports that the disk is full", () => (fill(), isNoticed()), TIMEOUT_MS);
 	machine.linux("rm", join(inside, "filler"));
 	const { status, stderr } = await working;
 	check(status === 0, stderr.slice(-2_000));
@@ -244,15 +244,15 @@ async function searchTogether(): Promise<void> {
 		stdio: ["ignore", "ignore", "inherit"],
 	});
 	try {
-		const away = nodes.slice(1).map((node) => {
+		const onWindows = nodes.slice(1).map((node) => {
 			const folder = machine.windowsPath(basename(node.folder));
 			return machine.run([...PROGRAM, "--port", String(node.port), "--peers", String(port), "--data-dir", folder, ...range], {
 				folder: CLONE,
 			});
 		});
-		for (const { status, stderr } of await Promise.all(away)) check(status === 0, stderr.slice(-2_000));
+		for (const { status, stderr } of await Promise.all(onWindows)) check(status === 0, stderr.slice(-2_000));
 		const whyFailed = (): string | undefined => (linux.exitCode ? `it ended with ${linux.exitCode}` : undefined);
-		await until("the node on Linux has ended", () => linux.exitCode === 0, PATIENCE_MS, whyFailed);
+		await until("the node on Linux has ended", () => linux.exitCode === 0, TIMEOUT_MS, whyFailed);
 		const known = nodes.map(({ folder, port: which }) => {
 			const args = [CLI, "results", "--data-dir", folder, "--port", String(which)];
 			const { stdout } = spawnSync(process.execPath, args, { encoding: "utf8", maxBuffer: 2 ** 28 });
@@ -262,10 +262,10 @@ async function searchTogether(): Promise<void> {
 		const [first = []] = known;
 		check(
 			known.every((each) => each.join() === first.join()),
-			`they know other things: ${known.map(({ length }) => length).join(", ")} exponents`,
+			`their results differ: ${known.map(({ length }) => length).join(", ")} exponents`,
 		);
 		const primes = first.filter((line) => line.endsWith("prime")).join();
-		check(primes === "21701 prime,23209 prime", `they take these for primes: ${primes}`);
+		check(primes === "21701 prime,23209 prime", `they report these primes: ${primes}`);
 	} finally {
 		linux.kill();
 		rmSync(outside, { recursive: true, force: true });

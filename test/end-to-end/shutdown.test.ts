@@ -9,15 +9,15 @@ import { until } from "./until.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-const COMPUTES = ["--workers", "1"];
+const ONE_WORKER = ["--workers", "1"];
 
 async function allGone(pids: readonly number[]): Promise<void> {
 	if (HAS_PROC) expect(pids).not.toEqual([]);
-	await until(`no process of ${pids.join(", ")} lives`, () => !pids.some(isAlive));
+	await until(`the processes ${pids.join(", ")} have ended`, () => !pids.some(isAlive));
 }
 
-function children(of: DaemonProcess): number[] {
-	return HAS_PROC ? descendants(of.pid) : [];
+function children(parent: DaemonProcess): number[] {
+	return HAS_PROC ? descendants(parent.pid) : [];
 }
 
 /** Starts a cluster of two nodes, and waits until both listen and one has found a prime, so that a compute process is running. */
@@ -36,7 +36,7 @@ async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
 
 describe("a node", () => {
 	test.for(["SIGTERM", "SIGINT", "SIGHUP"] as const)("shuts down cleanly on %s", async (signal) => {
-		const node = await bed.node(COMPUTES, { tied: false });
+		const node = await bed.node(ONE_WORKER, { tied: false });
 		const peer = await bed.peer(node, 44_001);
 		await node.logged("prime found");
 		const started = children(node);
@@ -58,13 +58,13 @@ describe("a node", () => {
 		await bed.peer(node, 44_003);
 		process.kill(pid, "SIGHUP");
 		const { msg_id: before } = await node.state();
-		await until("it pings on", async () => (await node.state()).msg_id > before + 5);
+		await until("it has sent more PINGs", async () => (await node.state()).msg_id > before + 5);
 		process.kill(pid, "SIGTERM");
 		await node.logged("node stopped");
 	});
 
 	test.skipIf(process.platform === "win32")("does not open a debugger on SIGUSR1, and does not end", async () => {
-		const node = await bed.node(COMPUTES, { tied: false });
+		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
 		for (const pid of [node.pid, ...children(node)]) process.kill(pid, "SIGUSR1");
 		await node.post("sleep");
@@ -77,7 +77,7 @@ describe("a node", () => {
 		const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 		// The node is first stopped before it has any result.
 		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
-		const node = bed.run([...where, ...COMPUTES, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
+		const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
 		// A pause of ten seconds after each prime of the range would take three minutes, which is longer than logged() waits.
 		await node.logged("range settled");
 		expect(await node.ended).toEqual({ code: 0, signal: null });
@@ -85,7 +85,7 @@ describe("a node", () => {
 	});
 
 	test("shuts down cleanly if it is asked to twice", async () => {
-		const node = await bed.node(COMPUTES, { tied: false });
+		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
 		node.child.kill("SIGINT");
 		expect(await node.end("SIGINT")).toEqual({ code: 0, signal: null });
@@ -93,13 +93,13 @@ describe("a node", () => {
 	});
 
 	test("shuts down cleanly while it is asleep", async () => {
-		const node = await bed.node(COMPUTES, { tied: false });
+		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.post("sleep");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 	});
 
 	test.skipIf(!HAS_PROC)("leaves no compute process behind if it is killed", async () => {
-		const node = await bed.node(COMPUTES, { tied: false });
+		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
 		const started = children(node);
 		await node.end("SIGKILL");
@@ -119,7 +119,7 @@ describe("a node", () => {
 	});
 
 	test("ends together with the process that started it with an IPC channel", async () => {
-		const node = await bed.node(COMPUTES);
+		const node = await bed.node(ONE_WORKER);
 		await node.logged("prime found");
 		const started = children(node);
 		node.child.disconnect();
@@ -146,7 +146,7 @@ describe("a cluster", () => {
 	});
 
 	test.each([{ unread: ["stdout"] }, { unread: ["stdout", "stderr"] }] as const)(
-		"goes on when nobody reads its $unread any more",
+		"keeps running when nobody reads its $unread any more",
 		async ({ unread }) => {
 			const started = await cluster({ tied: false });
 			const url = /dashboard: (\S+)/.exec(started.stderr)![1]!;
@@ -158,7 +158,7 @@ describe("a cluster", () => {
 			};
 			for (const name of unread) started.child[name]!.destroy();
 			const before = await until("a node answers", messageId);
-			await until("its nodes speak on", async () => ((await messageId()) ?? 0) > before + 3);
+			await until("the node has sent more messages", async () => ((await messageId()) ?? 0) > before + 3);
 			started.child.kill("SIGTERM");
 			expect([(await started.ended).code, started.stderr]).toEqual([0, expect.not.stringContaining("EPIPE")]);
 		},

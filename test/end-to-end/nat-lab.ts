@@ -3,9 +3,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { ROOT } from "./daemon-process.ts";
-import { labObstacle, NetworkLab } from "./network-lab.ts";
+import { labSkipReason, NetworkLab } from "./network-lab.ts";
 
-export const MIDDLE = "10.77.0.1";
+export const PUBLIC_ADDRESS = "10.77.0.1";
 const HOMES = [
 	{ router: "home1", hosts: ["anna", "amir"] },
 	{ router: "home2", hosts: ["bela", "bror"] },
@@ -14,13 +14,13 @@ const MASQUERADE = { cone: "masquerade", random: "masquerade fully-random" } as 
 export const HOSTS = HOMES.flatMap(({ hosts }) => hosts);
 
 /** The reason if this machine cannot have such a network, otherwise undefined. */
-export function homesObstacle(): string | undefined {
+export function natSkipReason(): string | undefined {
 	if (!existsSync(`${ROOT}node_modules/hyperdht`)) return "the optional package hyperdht is not installed";
-	return labObstacle() ?? (spawnSync("nft", ["--version"]).error === undefined ? undefined : "there is no nft here (nftables)");
+	return labSkipReason() ?? (spawnSync("nft", ["--version"]).error === undefined ? undefined : "there is no nft here (nftables)");
 }
 
 /** kinds: the kinds of the two routers. */
-export async function openHomes(hostsFile: string, kinds: readonly (keyof typeof MASQUERADE)[]): Promise<NetworkLab> {
+export async function openNatLab(hostsFile: string, kinds: readonly (keyof typeof MASQUERADE)[]): Promise<NetworkLab> {
 	const lab = await NetworkLab.open(["middle", ...HOMES.map(({ router }) => router)], hostsFile);
 	for (const [home, { router, hosts }] of HOMES.entries()) {
 		lab.run(`ip -n ${router} link add inside type bridge

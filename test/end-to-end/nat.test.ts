@@ -5,16 +5,16 @@ import { afterEach, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
 import { type DaemonProcess, CLI } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
-import { homesObstacle, HOSTS, MIDDLE, moveFirstHome, openHomes } from "./homes.ts";
-import { Asker, type NetworkLab } from "./network-lab.ts";
+import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from "./nat-lab.ts";
+import { HttpClient, type NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
 import { until } from "./until.ts";
 
-const obstacle = homesObstacle();
-if (obstacle !== undefined) process.stderr.write(`skipped: nodes behind routers, because ${obstacle}\n`);
+const skipReason = natSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: nodes behind routers, because ${skipReason}\n`);
 
 /** A router that uses another port for each destination can delay a connection by half a minute, and so can a busy machine. */
-const PATIENCE_MS = 200_000;
+const TIMEOUT_MS = 200_000;
 const STALE_AFTER_SECONDS = 4;
 const TIMING = ["--ping-every", "1", "--stale-after", String(STALE_AFTER_SECONDS)];
 const SEARCH = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
@@ -31,54 +31,54 @@ function run(host: string, args: readonly string[]): DaemonProcess {
 }
 
 async function openDht(): Promise<DaemonProcess> {
-	const table = run("middle", ["dht", "--host", MIDDLE]);
-	await until("the DHT bootstrap node is running", () => table.stderr.includes("DHT bootstrap node on"), PATIENCE_MS);
-	return table;
+	const dht = run("middle", ["dht", "--host", PUBLIC_ADDRESS]);
+	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"), TIMEOUT_MS);
+	return dht;
 }
 
-/** The links to addresses with this prefix in the log of a node. */
-function linked(node: DaemonProcess, address: string): boolean {
+/** Whether the node has logged a link to an address with this prefix. */
+function hasLinked(node: DaemonProcess, address: string): boolean {
 	return node.log.some((line) => line.msg === "link opened" && String(line["address"]).startsWith(`udp:${address}`));
 }
 
-test.skipIf(obstacle !== undefined)(
-	"nodes behind two routers meet by a name, outlive their meeting place, and meet again when one home has another address",
+test.skipIf(skipReason !== undefined)(
+	"nodes behind two routers find each other by name, stay linked without the DHT, and reconnect when one home gets another address",
 	async () => {
-		lab = await openHomes(join(bed.folder(), "hosts"), ["cone", "random"]);
-		const table = await openDht();
-		const joining = ["--join", "lab", "--dht-bootstrap", `${MIDDLE}:49737`, "--http", "8080"];
+		lab = await openNatLab(join(bed.folder(), "hosts"), ["cone", "random"]);
+		const dht = await openDht();
+		const joining = ["--join", "lab", "--dht-bootstrap", `${PUBLIC_ADDRESS}:49737`, "--http", "8080"];
 		const nodes = HOSTS.map((host) =>
 			run(host, [...joining, ...SEARCH, ...TIMING, "--data-dir", bed.folder(), "--log-format", "json", "--log-level", "debug"]),
 		);
 
-		const far = await until("there is a link between the homes", () => nodes.find((node) => linked(node, "10.77.0.2")), PATIENCE_MS);
+		const far = await until("there is a link between the homes", () => nodes.find((node) => hasLinked(node, "10.77.0.2")), TIMEOUT_MS);
 		const keys = await Promise.all(nodes.map(async (node) => (await node.logged("listening"))["key"]));
 		for (const [index, node] of nodes.entries()) {
 			const others = keys.filter((_, other) => index < 2 !== other < 2);
 			await until(
-				"it has taken a page of the other home",
+				"it has accepted a batch from the other home",
 				() => node.log.some(({ msg, key }) => msg === "page taken" && others.includes(key)),
-				PATIENCE_MS,
+				TIMEOUT_MS,
 			);
 		}
 
-		const asker = new Asker(lab.on(HOSTS[nodes.indexOf(far)]!));
-		const state = (): Promise<NodeState> => asker.json("http://127.0.0.1:8080/state");
+		const client = new HttpClient(lab.on(HOSTS[nodes.indexOf(far)]!));
+		const state = (): Promise<NodeState> => client.json("http://127.0.0.1:8080/state");
 		const between = await until("the homes are linked", async () => {
 			const links = (await state()).links.filter(({ address }) => address.startsWith("udp:10.77.0.2"));
 			return links.length > 0 && links.map(({ peer }) => peer);
 		});
-		for (const pid of descendants(table.pid)) process.kill(pid, "SIGKILL");
-		await table.ended;
-		const deathAt = Date.now() / 1_000;
-		await until("those of the other home are heard long after", async () => {
+		for (const pid of descendants(dht.pid)) process.kill(pid, "SIGKILL");
+		await dht.ended;
+		const killedAt = Date.now() / 1_000;
+		await until("messages from the other home still arrive long after that", async () => {
 			const { peers } = await state();
-			return between.some((peer) => (peers[peer] ?? 0) > deathAt + 2 * STALE_AFTER_SECONDS);
+			return between.some((peer) => (peers[peer] ?? 0) > killedAt + 2 * STALE_AFTER_SECONDS);
 		});
 
 		await openDht();
 		moveFirstHome(lab);
-		await until("the other home has found the new address", () => nodes.some((node) => linked(node, "10.77.0.99")), PATIENCE_MS);
+		await until("the other home has found the new address", () => nodes.some((node) => hasLinked(node, "10.77.0.99")), TIMEOUT_MS);
 		// If one of the routers keeps its port, no relay is needed.
 		const lines = nodes.flatMap((node) => node.log);
 		expect(new Set(lines.filter(({ msg }) => msg === "link opened").map(({ way }) => way))).toEqual(new Set(["punched"]));

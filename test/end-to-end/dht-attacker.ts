@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type HyperDHT from "hyperdht";
 import type { SecretStream } from "hyperdht";
 
-export class SwarmStranger {
+export class DhtAttacker {
 	readonly #dht: HyperDHT;
 	readonly #streams: SecretStream[] = [];
 
@@ -13,22 +13,22 @@ export class SwarmStranger {
 	}
 
 	/** Sends a text to the node with this key. Resolves with the answer when the node has disconnected. */
-	async say(text: string | Buffer, key: string): Promise<string> {
+	async send(text: string | Buffer, key: string): Promise<string> {
 		const stream = this.#dht.connect(Buffer.from(key, "base64url"));
 		this.#streams.push(stream);
-		const heard: Buffer[] = [];
-		stream.on("error", () => {}).on("data", (chunk: Buffer) => void heard.push(chunk));
+		const received: Buffer[] = [];
+		stream.on("error", () => {}).on("data", (chunk: Buffer) => void received.push(chunk));
 		const closed = new Promise((resolve) => stream.on("close", resolve));
 		await once(stream, "open");
 		stream.write(Buffer.from(text));
 		// The node may reset the connection, which is not an error here.
 		await closed;
-		return Buffer.concat(heard).toString("latin1");
+		return Buffer.concat(received).toString("latin1");
 	}
 
-	/** Opens this number of streams to the node with this key, and sends nothing on them. */
-	async beSilent(streams: number, key: string): Promise<void> {
-		const opened = Array.from({ length: streams }, async () => {
+	/** Opens `count` streams to the node with this key, and sends nothing on them. */
+	async openSilentStreams(count: number, key: string): Promise<void> {
+		const opened = Array.from({ length: count }, async () => {
 			const stream = this.#dht.connect(Buffer.from(key, "base64url"));
 			this.#streams.push(stream);
 			stream.on("error", () => {});
