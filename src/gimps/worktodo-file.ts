@@ -44,7 +44,7 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	/** Returns a text that changes whenever worktodo.txt or a file with new lines changes. */
 	function fingerprint(): string {
-		const stats = [path, ...addPaths].map((file) => statSync(file, { throwIfNoEntry: false, bigint: true }));
+		const stats = [path, addingPath, ...addPaths].map((file) => statSync(file, { throwIfNoEntry: false, bigint: true }));
 		return stats.map((file) => `${file?.ino} ${file?.size} ${file?.mtimeNs} ${file?.ctimeNs}`).join();
 	}
 

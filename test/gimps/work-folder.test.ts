@@ -112,6 +112,19 @@ describe("a folder with work", () => {
 		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89, 107]);
 	});
 
+	it("merges added lines at the next read, if the list could not be written at the first try", async () => {
+		const work = open();
+		await put("worktodo.txt", "Test=61\n");
+		await work.read();
+		await put("worktodo.add", "Test=89\n");
+		// A folder in place of the temporary file makes the write fail, as a full disk would.
+		const obstacle = join(folder, "worktodo.txt.new");
+		await mkdir(obstacle);
+		await expect(work.read()).rejects.toThrow("worktodo.txt.new");
+		await rm(obstacle, { recursive: true });
+		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89]);
+	});
+
 	it.skipIf(diskObstacle() !== undefined)(
 		"empties a worktodo.add that is a mount point, also if its process was killed after copying it",
 		async () => {
