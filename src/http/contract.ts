@@ -12,7 +12,7 @@ import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from
  */
 export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
 
-/** How many exponents have each kind of result. `count` is one number, or a list with a number for each column of the strip. */
+/** How many exponents have each kind of result. `count` is one number, or a list with a number for each column of STRIP_STATE. */
 const countsByResult = <Count>(count: Count) => ({
 	factored: count,
 	/** Tested, but not double-checked. */
@@ -77,7 +77,7 @@ const SEARCH_STATE = {
 	/** Over the last minute. */
 	tests_per_second: 0,
 	squarings_per_second: 0,
-	/** An estimate for this node and all trusted keys together, from the results that they signed in the last five minutes. */
+	/** This node's speed plus that of all trusted keys, which is estimated from the results that they signed in the last five minutes. */
 	network_tests_per_second: 0,
 	network_squarings_per_second: 0,
 	/** At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the trusted ones. */
@@ -273,7 +273,7 @@ export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
 	/** Added to the latency of each message. */
 	readonly delay_ms: number;
-	/** While the cluster is paused, messages are held back. The nodes' timers are suspended too, unless the cluster runs users' programs. */
+	/** A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs, the timers keep running, and PINGs and PONGs pass. */
 	readonly is_paused: boolean;
 	/** The number of messages that the pause holds back; null if the cluster is not paused, or no node has reported yet. */
 	readonly under_way: number | null;

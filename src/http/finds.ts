@@ -144,7 +144,7 @@ function entryKey({ msg_originator, msg_id, msg_forwarder, peer, ttl, received, 
 	return `${msg_originator}:${msg_id} ${msg_forwarder} ${peer} ${ttl} ${received} ${timestamp}`;
 }
 
-/** Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields. Returns null unless it has the three numbers that all wrote. */
+/** Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields, so only three are required. Returns null if one is missing. */
 export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found") ? { msg_id: 0, hops: [], agreed: {}, tested: [], ...raw } : null;
 }

@@ -146,7 +146,7 @@ function isAllowedHost(name: string, { host, allowedHosts = [] }: Omit<ServerOpt
 	return !isLoopback(host.toLowerCase()) && (name === host.toLowerCase() || isIP(name) !== 0);
 }
 
-/** Returns the host of a Host header in lower case, without port and brackets, or null if there is none. */
+/** Returns the host of a Host header in lower case, without port and brackets, or null if the header is missing or malformed. */
 function hostName(host: string | undefined): string | null {
 	const match = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/i.exec(host ?? "");
 	return (match?.[1] ?? match?.[2])?.toLowerCase() ?? null;

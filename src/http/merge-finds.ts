@@ -52,7 +52,7 @@ function hopsOf(record: FindRecord, announcement: string): Hop[] {
 	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
 	const isPartOfBroadcast = (hop: Hop): boolean => {
 		if (hop.ttl > 0) return true;
-		// Greetings have ttl 0. So has the last hop of a broadcast, but it is sent right after the start, or right after a copy with ttl 1 arrived.
+		// Greetings have ttl 0. So does the last hop of a broadcast, but it is sent right after the start, or right after a copy with ttl 1 arrived.
 		const previous = firstHopTo.get(hop.from);
 		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
 		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;

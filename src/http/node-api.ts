@@ -66,7 +66,7 @@ export class NodeApi {
 
 	/**
 	 * Sends the node's state and message log to the listener, and from then on new log entries and, at most once a second, a changed state. A client that
-	 * reconnects passes `lastEventId`, and of the log receives only the entries that it has missed. Returns the function that unsubscribes.
+	 * reconnects passes `lastEventId`, and then receives at most as many old entries as it has missed. Returns the function that unsubscribes.
 	 */
 	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
 		let lastStateJson = "";

@@ -45,7 +45,7 @@ export interface MergedEvent {
 }
 
 const ID_REQUEST_TIMEOUT_MS = 2_000;
-/** The delay doubles after each failure. It starts low because a cluster's dashboard starts before its nodes, and should show them soon. */
+/** The delay doubles after each failure to connect. It starts low because a cluster's dashboard starts before its nodes, and should show them soon. */
 const MIN_RECONNECT_DELAY_MS = 100;
 const MAX_RECONNECT_DELAY_MS = 1_000;
 /** A node sends a heartbeat every 5 s, so a longer silence means that it hangs. */

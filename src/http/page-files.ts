@@ -24,7 +24,7 @@ export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | 
 }
 
 const POLICY = contentPolicy({});
-/** gossip.html simulates a network and runs code that the user types. Its policy forbids connections to servers, so that code cannot reach our nodes. */
+/** gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to servers, so the code cannot control our nodes. */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
 	"micropython.js": "../standalone/micropython.js",

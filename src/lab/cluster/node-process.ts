@@ -55,7 +55,7 @@ export const OUTPUT_TAIL_CHARACTERS = 4_096;
 export function startOwnNode(member: Member, config: ClusterConfig, shared: ReadonlyMap<string, string>, events: NodeEvents): NodeProcess {
 	const { port, http, peers } = member;
 	const options = new Map([["port", String(port)], ["peers", peers.join()], ...shared, ["http", String(http)]]);
-	// With --links, a node maintains as many links as it has initial peers, so the network keeps its shape when a lost link is replaced.
+	// With --links, a node maintains as many outgoing links as it has initial peers, so the network keeps its shape when a lost link is replaced.
 	if (config.links !== null) options.set("links", String(peers.length));
 	if (member.isListener) options.set("workers", "0");
 	const args = [...options].flatMap(([name, value]) => (value === "" ? [] : [`--${name}=${value}`]));

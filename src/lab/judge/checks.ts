@@ -121,7 +121,7 @@ export const TRIALS = {
 		"itself-accepted": [4, "If a peer with the node's own id connects, the node answers with a PONG and closes the link."],
 	}),
 	linking: checksOf("5b", {
-		"simultaneous-lower": [4, "If two nodes dial each other, the lower id closes the peer's link once a message arrives on its own."],
+		"simultaneous-lower": [4, "If two nodes dial each other, the lower id closes the peer's link after a message on its own link."],
 		"simultaneous-higher": [4, "If two nodes dial each other, the higher id closes neither link, and sends on the peer's link."],
 		"dialled-twice": [4, "If a peer opens two links and the earlier one is silent, the node uses the later one."],
 		"third-link": [4, "If two nodes have three links, one of them is closed."],

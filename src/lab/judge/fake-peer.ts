@@ -8,7 +8,7 @@ import type { Connection, TrialDependencies } from "./dependencies.ts";
 /** A longer line closes its link, so that an endless line cannot fill the judge's memory. */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
-/** A peer's msg_ids start at its id times this. So they rarely collide, and a node that ignores the originator of an id fails only the check for that. */
+/** A peer's msg_ids start at its id times this, so that two peers rarely use the same msg_id by accident. */
 const MESSAGE_IDS_PER_PEER = 1_000;
 
 /** Some or all fields of a message. */

@@ -91,7 +91,7 @@ const GARBAGE: readonly (readonly [CheckId, readonly Input[]])[] = [
 	["endless-line", [["x".repeat(MAX_LINE_BYTES + 4_096), `${MAX_LINE_BYTES + 4_096} bytes without a newline`]]],
 ];
 
-/** Valid messages are answered however their bytes arrive, and invalid lines have no effect. */
+/** Valid PINGs are answered however their bytes arrive, and invalid lines have no effect. */
 export async function framing(trial: Trial): Promise<void> {
 	/** Like trial.check(), but first restarts the node if an earlier check has crashed it. */
 	const check = async (id: CheckId, body: () => Promise<void>): Promise<void> => {
