@@ -24,7 +24,7 @@ type Result = TestResult | FactorResult | Certificate;
 export interface FakeEngineOptions {
 	/** Default 2. */
 	readonly parallel?: number;
-	/** Default false: each test waits for finish() or fail(). True: it ends by itself, a turn after it started. */
+	/** Default false: each test waits for finish() or fail(). If true, each request finishes in a microtask after its start. */
 	readonly automatic?: boolean;
 	readonly secondsPerTest?: number;
 }
@@ -32,7 +32,7 @@ export interface FakeEngineOptions {
 interface Job {
 	readonly exponent: number;
 	readonly options: TestOptions;
-	/** With the true result unless another is given. */
+	/** Resolves the request, by default with the correct result. */
 	readonly finish: (result?: Result) => void;
 	readonly reject: (reason: unknown) => void;
 	readonly onAbort: () => void;
@@ -61,22 +61,22 @@ export class FakeEngine implements Engine {
 	}
 
 	test(exponent: number, options: TestOptions = {}): Promise<TestResult> {
-		return this.#ask(exponent, options, exponent - 2, () => lucasLehmer(exponent, options));
+		return this.#submit(exponent, options, exponent - 2, () => lucasLehmer(exponent, options));
 	}
 
 	factor(exponent: number, search: FactorSearch, { signal }: WorkOptions<FactorProgress> = {}): Promise<FactorResult> {
-		return this.#ask(exponent, signal === undefined ? {} : { signal }, 0, () => smallestFactor(exponent, search));
+		return this.#submit(exponent, signal === undefined ? {} : { signal }, 0, () => smallestFactor(exponent, search));
 	}
 
 	certify(request: CertificateRequest, { signal }: WorkOptions = {}): Promise<Certificate> {
-		return this.#ask(request.exponent, signal === undefined ? {} : { signal }, request.squarings, () => certificate(request));
+		return this.#submit(request.exponent, signal === undefined ? {} : { signal }, request.squarings, () => certificate(request));
 	}
 
 	verifyProof(file: string): Promise<ProofVerdict> {
 		return Promise.reject(new EngineError(`${file}: proofs are not read here`));
 	}
 
-	/** Ends what runs for this exponent; the result is the true one unless another is given. */
+	/** Finishes the running request for this exponent, by default with the correct result. */
 	finish(exponent: number, result?: Result): void {
 		const job = this.#job(exponent);
 		this.#end(job, () => job.finish(result));
@@ -128,16 +128,21 @@ export class FakeEngine implements Engine {
 		return Promise.resolve();
 	}
 
-	#ask<Asked extends Result>(exponent: number, options: TestOptions, squarings: number, truth: () => Asked): Promise<Asked> {
+	#submit<JobResult extends Result>(
+		exponent: number,
+		options: TestOptions,
+		squarings: number,
+		computeResult: () => JobResult,
+	): Promise<JobResult> {
 		if (this.#closed) return Promise.reject(new EngineError("the engine is closed"));
 		if (options.signal?.aborted) return Promise.reject(options.signal.reason);
-		const { promise, resolve, reject } = Promise.withResolvers<Asked>();
+		const { promise, resolve, reject } = Promise.withResolvers<JobResult>();
 		const job: Job = {
 			exponent,
 			options,
 			finish: (result) => {
 				this.#squarings += squarings;
-				resolve(result === undefined ? truth() : (result as Asked));
+				resolve(result === undefined ? computeResult() : (result as JobResult));
 			},
 			reject,
 			onAbort: () => this.#end(job, () => reject(options.signal?.reason)),
@@ -163,12 +168,12 @@ export class FakeEngine implements Engine {
 		}
 	}
 
-	#end(job: Job, how: () => void): void {
+	#end(job: Job, settle: () => void): void {
 		job.options.signal?.removeEventListener("abort", job.onAbort);
 		const at = this.#waiting.indexOf(job);
 		if (at >= 0) this.#waiting.splice(at, 1);
 		if (this.#running.get(job.exponent) === job) this.#running.delete(job.exponent);
-		how();
+		settle();
 		if (!this.#closed) this.#start();
 	}
 }
@@ -191,7 +196,7 @@ function lucasLehmer(exponent: number, options: TestOptions): TestResult {
 	};
 }
 
-/** Up to the square root, or below 2^bits; P-1 is taken to find it whatever its bound. */
+/** Searches below 2^bits (default: 2^20), but at most up to the square root. A request for P-1 does the same, and its bounds have no effect. */
 function smallestFactor(exponent: number, search: FactorSearch): FactorResult {
 	const bits = Math.min(exponent / 2, search.method === "TF" ? (search.bits ?? 20) : 20);
 	let factor: string | null = null;

@@ -6,26 +6,26 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { proofPoints } from "../../src/engine/proof/residue-store.ts";
 import { SaveStore } from "../../src/engine/saves/saves.ts";
 import { logUnsupportedWork, importUnfinishedTest } from "../../src/engine/prime95-import.ts";
-import { fileOf, P, productUpTo, prp, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";
+import { prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";
 import { powerResidue } from "./reference.ts";
 
 describe("unfinished work of Prime95 in a folder", () => {
 	let folder = "";
-	let said: string[] = [];
-	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), log: (line: string) => void said.push(line) });
+	let logged: string[] = [];
+	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), log: (line: string) => void logged.push(line) });
 	const saved = () => new SaveStore(join(folder, "gimps-data", "tests"), `M${P}-prp`, expect.unreachable);
 	const put = (name: string, content: Uint8Array): void => writeFileSync(join(folder, name), content);
 
 	beforeEach(() => {
-		[folder, said] = [mkdtempSync(join(tmpdir(), "unfinished-")), []];
+		[folder, logged] = [mkdtempSync(join(tmpdir(), "unfinished-")), []];
 	});
 	afterEach(() => rmSync(folder, { recursive: true }));
 
 	it("is imported from the most advanced valid save, with its proof's residues, and its files stay in place", async () => {
-		const within = prp(23, 134, 134, [x(134), x(START), productUpTo(4)]);
-		put("p0001279", within.subarray(0, 900));
-		put("p0001279.bu", prp(22, START, START, [x(START), x(START)]));
-		put("p0001279.write", within);
+		const midBlock = prpSave(23, 134, 134, [x(134), x(START), productUpTo(4)]);
+		put("p0001279", midBlock.subarray(0, 900));
+		put("p0001279.bu", prpSave(22, START, START, [x(START), x(START)]));
+		put("p0001279.write", midBlock);
 		const points = proofPoints(P, 6);
 		const residues = points.map((point) => residueOf(point <= 134 ? powerResidue(P, point, 3n) : 0n));
 		const md5 = (bytes: Uint8Array): Buffer => createHash("md5").update(bytes).digest();
@@ -34,28 +34,28 @@ describe("unfinished work of Prime95 in a folder", () => {
 		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: () => false });
 		const save = await saved().read({ exponent: P, kind: "PRP", iterations: P });
 		expect(save?.state.current).toEqual({ iteration: 134, shift: shiftAt(134), residue: residueOf(x(134)) });
-		const kept = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
-		expect(readdirSync(join(folder, "gimps-data", "tests", `M${P}-prp-residues`)).toSorted()).toEqual(kept.toSorted());
-		expect(said).toEqual([
+		const imported = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
+		expect(readdirSync(join(folder, "gimps-data", "tests", `M${P}-prp-residues`)).toSorted()).toEqual(imported.toSorted());
+		expect(logged).toEqual([
 			`p0001279: Prime95's unfinished test of M${P} cannot be continued here: it is cut short`,
-			`M${P}: continues where Prime95 stopped, at iteration 134 of ${P} (p0001279.write), with ${kept.length} residues for its proof`,
+			`M${P}: continues where Prime95 stopped, at iteration 134 of ${P} (p0001279.write), with ${imported.length} residues for its proof`,
 		]);
 		expect(readdirSync(folder)).toEqual([...before, "gimps-data"].toSorted());
 	});
 
 	it("is not imported if its run already has a result, or for a test of the other kind", async () => {
-		put("p0001279", prp(22, START, START, [x(START), x(START)]));
+		put("p0001279", prpSave(22, START, START, [x(START), x(START)]));
 		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: (shift) => shift === shiftAt(P) });
 		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasResultWithShift: () => false });
 		expect(saved().exists).toBe(false);
-		expect(said).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
+		expect(logged).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
 	});
 
 	it("is logged if it cannot be imported", () => {
 		for (const name of ["m0001279", "m0001279.bu", "e0001279", "notes"])
-			put(name, fileOf({ magic: 1, version: 7, fields: [0], values: [] }));
+			put(name, prime95File({ magic: 1, version: 7, fields: [0], values: [] }));
 		logUnsupportedWork(options());
-		expect(said).toEqual([
+		expect(logged).toEqual([
 			`e0001279: Prime95's unfinished ECM of M${P} cannot be continued here`,
 			`m0001279: Prime95's unfinished P-1 of M${P} cannot be continued here`,
 		]);

@@ -1,7 +1,7 @@
 // Reference values for the engine's tests: known Mersenne exponents, and residues computed with the simplest possible code.
 import { bigIntToBytes } from "../../src/engine/integers/residue-bytes.ts";
 
-/** All below 1,000,000, with the 32 up to 756,839 that verify proves. */
+/** The exponents below 1,000,000 of Mersenne primes. `npm run verify` tests those from 3 to 756,839. */
 export const MERSENNE_EXPONENTS: readonly number[] = [
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937, 21701, 23209, 44497,
 	86243, 110503, 132049, 216091, 756839, 859433,
@@ -23,7 +23,7 @@ export function powerResidue(exponent: number, squarings: number, base = 3n): bi
 	return power;
 }
 
-/** 3^(2^p - 2). */
+/** 3^(2^p - 2) mod 2^p - 1. */
 export function fermatResidue(exponent: number): bigint {
 	const modulus = (1n << BigInt(exponent)) - 1n;
 	let power = 1n;
@@ -31,7 +31,7 @@ export function fermatResidue(exponent: number): bigint {
 	return power;
 }
 
-/** A residue modulo 2^exponent - 1 as the engine's sequences keep it. */
+/** A residue modulo 2^exponent - 1 as the engine's sequences store it. */
 export function residueBytes(residue: bigint, exponent: number): Uint8Array {
 	return bigIntToBytes(residue, Math.ceil(exponent / 8));
 }
@@ -40,7 +40,7 @@ export function hex64(residue: bigint): string {
 	return BigInt.asUintN(64, residue).toString(16).toUpperCase().padStart(16, "0");
 }
 
-/** Pseudo-random numbers from 0 to 1 that a seed repeats (mulberry32). */
+/** A seeded generator of pseudo-random numbers from 0 to 1 (mulberry32). */
 export function seeded(seed: number): () => number {
 	let state = seed;
 	return () => {
@@ -51,14 +51,14 @@ export function seeded(seed: number): () => number {
 	};
 }
 
-/** A residue modulo 2^exponent - 1. */
+/** A random residue modulo 2^exponent - 1. */
 export function randomBelow(exponent: number, random: () => number): bigint {
 	let value = 0n;
 	for (let bits = 0; bits < exponent; bits += 32) value = (value << 32n) | BigInt(Math.floor(random() * 2 ** 32));
 	return value % ((1n << BigInt(exponent)) - 1n);
 }
 
-/** The prime powers of which n is the product, as prime and exponent. */
+/** The prime factorization of n, as pairs of prime and exponent. */
 export function primePowers(n: bigint): [bigint, number][] {
 	const powers: [bigint, number][] = [];
 	for (let prime = 2n; prime * prime <= n; prime++) {
@@ -69,6 +69,7 @@ export function primePowers(n: bigint): [bigint, number][] {
 	return n > 1n ? [...powers, [n, 1]] : powers;
 }
 
+/** The least common multiple of the numbers from 1 to `bound`. */
 export function leastCommonMultiple(bound: number): bigint {
 	let multiple = 1n;
 	for (let i = 2n; i <= bound; i++) multiple *= i / euclid(multiple, i);

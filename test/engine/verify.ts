@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import type { Engine, TestOptions } from "../../src/engine/engine.ts";
+import type { TestOptions } from "../../src/engine/engine.ts";
 import { isPrime } from "../../src/engine/integers/primes.ts";
 import { KERNEL_CHOICES } from "../../src/engine/limits.ts";
 import { isNative, type KernelName } from "../../src/engine/kernel/variants.ts";
@@ -18,7 +18,7 @@ import { createSquarer } from "./squaring/create-squarer.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue, seeded } from "./reference.ts";
 import { run } from "./sequence/run-sequence.ts";
 import { FaultySquarer } from "./squaring/faulty-squarer.ts";
-import { runStruck, struckExponent } from "./squaring/memory-faults.ts";
+import { runWithMemoryFault, faultTestExponent } from "./squaring/memory-faults.ts";
 
 interface Row {
 	readonly type: "LL" | "PRP";
@@ -37,7 +37,7 @@ interface Vectors {
 }
 
 const LARGEST_PROVED = 756_839;
-/** Up to here residues of neighbours are compared with BigInt, above with a second run. */
+/** Up to this exponent, the residues of neighbours are compared with BigInt; above it, with a second run. */
 const LARGEST_REFERENCE = 5_000;
 const LARGEST_LONG_ROW = 20_000_000;
 const FAULT_ROUNDS = 1_000;
@@ -51,17 +51,17 @@ const { values } = parseArgs({
 	},
 });
 const vectors: Vectors = JSON.parse(readFileSync(new URL("./vectors/residues.json", import.meta.url), "utf8"));
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const chosen = KERNEL_CHOICES.find((choice) => choice === values.kernel);
 if (chosen === undefined) throw new RangeError(`--kernel: one of ${KERNEL_CHOICES.join(", ")}`);
-const engine = await createEngine({ workers: Number(values.workers ?? availableParallelism()), threads: 1, kernel: chosen, onLog: say });
+const engine = await createEngine({ workers: Number(values.workers ?? availableParallelism()), threads: 1, kernel: chosen, onLog: print });
 let failures = 0;
 
 const kernels = availableKernels().filter((name) => chosen === "auto" || chosen === name || (chosen === "native" && isNative(name)));
 for (const name of ["bigint", ...kernels] as const) await group(`faults of a PRP test caught and repaired, ${name}`, faults(name));
-const struck = "right in spite of a flipped bit anywhere in the memory";
-// In machine code a wrong address ends the process, this one too; the pool replaces a compute process.
-for (const name of kernels.filter((kernel) => !isNative(kernel))) await group(`${struck}, ${name}`, inOrder(memoryFaults(name)));
+const memoryGroup = "right in spite of a flipped bit anywhere in the memory";
+// Native kernels are left out: there, a corrupted address would crash this process. In production, the pool replaces a crashed process.
+for (const name of kernels.filter((kernel) => !isNative(kernel))) await group(`${memoryGroup}, ${name}`, inOrder(memoryFaults(name)));
 await group("residues of whole Lucas-Lehmer tests", vectors.wholeLucasLehmer.map(wholeRow));
 await group("residues of whole PRP tests", vectors.wholePrp.map(wholeRow));
 await group("neighbours of Mersenne exponents composite, residues right", neighbours().map(neighbour));
@@ -72,48 +72,48 @@ await group("Mersenne primes proved", proved.map(prime));
 await engine.close();
 process.exitCode = failures === 0 ? 0 : 1;
 
-/** Each check gives what is wrong, or nothing. */
+/** Runs the checks concurrently and prints the outcome. A check returns a description of what is wrong, or undefined. */
 async function group(name: string, checks: readonly (() => Promise<string | undefined>)[]): Promise<void> {
 	if (!name.includes(values.only)) return;
 	const started = performance.now();
 	const wrong = (await Promise.all(checks.map((check) => check()))).filter((line) => line !== undefined);
-	for (const line of wrong) say(`  WRONG: ${line}`);
+	for (const line of wrong) print(`  WRONG: ${line}`);
 	failures += wrong.length;
-	say(`${checks.length - wrong.length} of ${checks.length}: ${name} (${((performance.now() - started) / 1000).toFixed(0)} s)`);
+	print(`${checks.length - wrong.length} of ${checks.length}: ${name} (${((performance.now() - started) / 1000).toFixed(0)} s)`);
 }
 
-/** The checks of a group are made side by side; these one after another. */
+/** Makes the checks run one after another, although group() starts them all at once. */
 function inOrder<T>(checks: readonly (() => Promise<T>)[]): (() => Promise<T>)[] {
 	let before: Promise<unknown> = Promise.resolve();
 	return checks.map((check) => () => {
-		const own = before.then(check);
-		before = own;
-		return own;
+		const result = before.then(check);
+		before = result;
+		return result;
 	});
 }
 
-/** One flipped bit at a random place and time in each of 1,000 whole tests. */
+/** One flipped bit at a random position and time in each of 1,000 whole tests. */
 function faults(name: KernelName | "bigint"): (() => Promise<string | undefined>)[] {
 	const random = seeded(7);
-	const exponent = name === "bigint" ? 1279 : struckExponent(name);
+	const exponent = name === "bigint" ? 1279 : faultTestExponent(name);
 	const right = powerResidue(exponent, exponent);
 	return Array.from({ length: FAULT_ROUNDS }, (_, round) => async () => {
-		const fault = { after: Math.floor(random() * exponent), place: random(), bit: Math.floor(random() * 22) };
+		const fault = { after: Math.floor(random() * exponent), position: random(), bit: Math.floor(random() * 22) };
 		const inner = name === "bigint" ? new BigIntSquarer(exponent) : createSquarer(exponent, { kernel: name });
 		const squarer = new FaultySquarer(inner, [fault]);
 		const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: round, squarer });
-		if (history.errors === 0) return `not seen: ${JSON.stringify(fault)}`;
+		if (history.errors === 0) return `not detected: ${JSON.stringify(fault)}`;
 		return residue === right ? undefined : `not repaired: ${JSON.stringify(fault)}`;
 	});
 }
 
 function memoryFaults(kernel: KernelName): (() => Promise<string | undefined>)[] {
 	const random = seeded(8);
-	const exponent = struckExponent(kernel);
+	const exponent = faultTestExponent(kernel);
 	const right = powerResidue(exponent, exponent);
 	return Array.from({ length: FAULT_ROUNDS }, (_, shift) => {
-		const strike = { kernel, place: random(), bit: Math.floor(random() * 8), when: random(), shift };
-		return async () => ((await runStruck(strike)).residue === right ? undefined : `not repaired: ${JSON.stringify(strike)}`);
+		const fault = { kernel, position: random(), bit: Math.floor(random() * 8), when: random(), shift };
+		return async () => ((await runWithMemoryFault(fault)).residue === right ? undefined : `not repaired: ${JSON.stringify(fault)}`);
 	});
 }
 
@@ -131,15 +131,15 @@ function isWanted({ exponent, iterations }: Row): boolean {
 
 function interimRow({ type, exponent, iterations, res64 }: Row): () => Promise<string | undefined> {
 	return async () => {
-		const got = await finalResidue(engine, exponent, { kind: type, iterations });
+		const got = await finalResidue(exponent, { kind: type, iterations });
 		return got === res64 ? undefined : `M${exponent} ${type} after ${iterations}: ${got}, not ${res64}`;
 	};
 }
 
-function highRow({ exponent, iterations, res64_high32: wanted }: Row): () => Promise<string | undefined> {
+function highRow({ exponent, iterations, res64_high32: expected }: Row): () => Promise<string | undefined> {
 	return async () => {
-		const got = await finalResidue(engine, exponent, { iterations });
-		return got.startsWith(wanted) ? undefined : `M${exponent} after ${iterations}: ${got}, not ${wanted}...`;
+		const got = await finalResidue(exponent, { iterations });
+		return got.startsWith(expected) ? undefined : `M${exponent} after ${iterations}: ${got}, not ${expected}...`;
 	};
 }
 
@@ -150,7 +150,7 @@ function prime(exponent: number): () => Promise<string | undefined> {
 	};
 }
 
-/** The prime exponents next to each Mersenne exponent that are none themselves. */
+/** The prime exponents next to each Mersenne exponent that are not Mersenne exponents themselves. */
 function neighbours(): number[] {
 	const next = (from: number, step: number): number => {
 		let n = from + step;
@@ -163,14 +163,13 @@ function neighbours(): number[] {
 
 function neighbour(exponent: number): () => Promise<string | undefined> {
 	return async () => {
-		const got = await finalResidue(engine, exponent, {});
-		const wanted =
-			exponent <= LARGEST_REFERENCE ? hex64(lucasLehmerResidue(exponent, exponent - 2)) : await finalResidue(engine, exponent, {});
-		return got === wanted && got !== hex64(0n) ? undefined : `M${exponent}: ${got}, not ${wanted}`;
+		const got = await finalResidue(exponent, {});
+		const expected = exponent <= LARGEST_REFERENCE ? hex64(lucasLehmerResidue(exponent, exponent - 2)) : await finalResidue(exponent, {});
+		return got === expected && got !== hex64(0n) ? undefined : `M${exponent}: ${got}, not ${expected}`;
 	};
 }
 
-async function finalResidue(by: Engine, exponent: number, options: TestOptions): Promise<string> {
-	const result = await by.test(exponent, { ...options, factorFirst: false });
+async function finalResidue(exponent: number, options: TestOptions): Promise<string> {
+	const result = await engine.test(exponent, { ...options, factorFirst: false });
 	return "factor" in result ? `factor ${result.factor}` : result.res64;
 }

@@ -1,3 +1,4 @@
+// Pollard's P-1 factoring: which factors each stage finds with which bounds, and how the stages save, resume and recover from errors.
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,8 +16,8 @@ import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
 import { createSquarer } from "../squaring/create-squarer.ts";
 import { leastCommonMultiple, primePowers, residueBytes } from "../reference.ts";
-import { exact } from "../squaring/exact-source.ts";
-import { candidateFor, promisedFactors } from "./known-factors.ts";
+import { bigIntSquarers } from "../squaring/bigint-source.ts";
+import { candidateFor, stageTwoFactors } from "./known-factors.ts";
 
 let dataDir = "";
 
@@ -27,9 +28,9 @@ interface Settings {
 	readonly onWarning?: (line: string) => void;
 }
 
-/** b1 alone, or both bounds. */
+/** Runs P-1 and returns the factor that it finds. If `bounds` is a number, it is B1, and there is no second stage. */
 async function find(exponent: number, bounds: number | Bounds, settings: Settings = {}): Promise<bigint | undefined> {
-	const { squarers = exact, options = {}, onSquarings = () => {}, onWarning = () => {} } = settings;
+	const { squarers = bigIntSquarers, options = {}, onSquarings = () => {}, onWarning = () => {} } = settings;
 	const { signal } = new AbortController();
 	const { b1, b2 } = typeof bounds === "number" ? { b1: bounds, b2: 0 } : bounds;
 	const { factor } = await searchPMinusOne(
@@ -40,7 +41,8 @@ async function find(exponent: number, bounds: number | Bounds, settings: Setting
 	return factor;
 }
 
-function from(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): WorkContext["squarers"] {
+/** A fake SquarerSource that gets its squarers from `squarer`, and has memory for `slots` residues. */
+function fakeSource(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): WorkContext["squarers"] {
 	return {
 		fastest: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots, wanted.coefficients)),
 		slotsFor: () => slots,
@@ -63,8 +65,8 @@ function smallFactors(exponent: number): bigint[] {
 	return factors;
 }
 
-/** The least B1 that finds the prime q: the largest prime power of the order of 3 modulo q, where 2p does the rest. */
-function leastB1(q: bigint, exponent: number): number {
+/** The smallest B1 that finds the prime q: the largest prime power in the order of 3 modulo q, after dividing out what 2p covers. */
+function smallestB1(q: bigint, exponent: number): number {
 	let order = q - 1n;
 	for (const [prime] of primePowers(q - 1n)) while (order % prime === 0n && power3(order / prime, q) === 1n) order /= prime;
 	return Math.max(1, ...primePowers(order / gcd(order, 2n * BigInt(exponent))).map(([prime, times]) => Number(prime) ** times));
@@ -82,7 +84,7 @@ beforeAll(async () => {
 afterAll(() => rm(dataDir, { recursive: true }));
 
 describe("stage 1 of P-1", () => {
-	it("finds the factors of M67, each from its own bound on", async () => {
+	it("finds a factor of M67 with B1 = 2677, but not with 2676", async () => {
 		// 193707721 - 1 = 2^3 3^3 5 67 2677.
 		expect(await find(67, 2676)).toBeUndefined();
 		expect(await find(67, 2677)).toBe(193_707_721n);
@@ -92,7 +94,7 @@ describe("stage 1 of P-1", () => {
 		let tried = 0;
 		for (const exponent of [79, 97, 113, 131, 151, 163, 179, 181, 191, 211, 223, 233, 239, 251, 263, 317, 367, 383, 397, 419, 431, 1213]) {
 			const factors = smallFactors(exponent);
-			const bounds = factors.map((q) => leastB1(q, exponent));
+			const bounds = factors.map((q) => smallestB1(q, exponent));
 			for (const [i, q] of factors.entries()) {
 				const b1 = bounds[i] ?? 0;
 				if (b1 < 3 || b1 > 20_000) continue;
@@ -109,15 +111,14 @@ describe("stage 1 of P-1", () => {
 	it("finds nothing if there is no factor, and a proper factor if the bound covers all at once", async () => {
 		for (const exponent of [3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521])
 			expect(await find(exponent, 400), `M${exponent}`).toBeUndefined();
-		// All factors of M11, 23 and 89, and those of M29.
+		// This bound covers both factors of M11 (23 and 89), and all three of M29.
 		expect(await find(11, 100)).toBe(23n);
 		expect([233n, 1103n, 2089n, 233n * 1103n, 233n * 2089n, 1103n * 2089n]).toContain(await find(29, 100));
 	});
 
 	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)("finds with %s what the reference finds", async (kernel) => {
-		// k = 2^2 3 7 and so on: the factors of a few thousands that a small bound finds.
 		for (const exponent of [1009, 1213, 2357, 4567]) {
-			const squarers = from(() => createSquarer(exponent, { kernel }));
+			const squarers = fakeSource(() => createSquarer(exponent, { kernel }));
 			expect(await find(exponent, 1000, { squarers }), `M${exponent}`).toBe(await find(exponent, 1000));
 		}
 	});
@@ -125,15 +126,15 @@ describe("stage 1 of P-1", () => {
 	it("saves when aborted, and resumes from there with the same result", async () => {
 		const exponent = 1213;
 		const b1 = 20_000;
-		const whole = counter();
-		const expected = await find(exponent, b1, whole);
+		const uninterrupted = counter();
+		const expected = await find(exponent, b1, uninterrupted);
 		const abort = new AbortController();
 		const before = counter(() => abort.abort());
 		await expect(find(exponent, b1, { ...before, options: { dataDir, signal: abort.signal } })).rejects.toThrow("aborted");
 		expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-${b1}.save`]);
 		const after = counter();
 		expect(await find(exponent, b1, { ...after, options: { dataDir } })).toBe(expected);
-		expect(before.squarings() + after.squarings()).toBe(whole.squarings());
+		expect(before.squarings() + after.squarings()).toBe(uninterrupted.squarings());
 		expect(await readdir(join(dataDir, "tests"))).toEqual([]);
 	});
 
@@ -156,31 +157,31 @@ describe("stage 1 of P-1", () => {
 		const exponent = 1213;
 		const b1 = 20_000;
 		const expected = await find(exponent, b1);
-		const doubts = [0.1, 0.2, 0.45, 0.1, Number.NaN];
-		const doubted = new BigIntSquarer(exponent);
-		doubted.takeRoundOff = () => doubts.shift() ?? 0.1;
+		const roundOffs = [0.1, 0.2, 0.45, 0.1, Number.NaN];
+		const inexact = new BigIntSquarer(exponent);
+		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
 		const lines: string[] = [];
-		expect(await find(exponent, b1, { squarers: from(() => doubted), onWarning: (line) => lines.push(line) })).toBe(expected);
+		expect(await find(exponent, b1, { squarers: fakeSource(() => inexact), onWarning: (line) => lines.push(line) })).toBe(expected);
 		expect(lines).toHaveLength(2);
-		const struck = new BigIntSquarer(exponent);
+		const zeroed = new BigIntSquarer(exponent);
 		let squarings = 0;
-		struck.raise = (bits) => {
+		zeroed.raise = (bits) => {
 			squarings += bits.length;
-			if (squarings > 12_000 && squarings - bits.length <= 12_000) struck.load(0n);
-			BigIntSquarer.prototype.raise.call(struck, bits);
+			if (squarings > 12_000 && squarings - bits.length <= 12_000) zeroed.load(0n);
+			BigIntSquarer.prototype.raise.call(zeroed, bits);
 		};
-		expect(await find(exponent, b1, { squarers: from(() => struck), onWarning: (line) => lines.push(line) })).toBe(expected);
+		expect(await find(exponent, b1, { squarers: fakeSource(() => zeroed), onWarning: (line) => lines.push(line) })).toBe(expected);
 		expect(lines[2]).toContain("check failed");
 	});
 });
 
 describe("both stages of P-1", () => {
-	/** Exponents whose number has small factors and a large one: never are all found at once. */
+	/** Each of these Mersenne numbers has small factors and a large one, so P-1 never finds all factors at once. */
 	const exponents = [197, 211, 223, 239, 251, 263, 317, 367, 397, 419, 431, 601, 1213, 2357];
 	const factors = new Map(exponents.map((exponent) => [exponent, smallFactors(exponent)]));
 
-	it("find every factor whose k is smooth to B1 but for one prime up to B2, like the reference computation", async () => {
-		let promised = 0;
+	it("find every factor whose k is B1-smooth except for one prime up to B2, like the reference computation", async () => {
+		let checked = 0;
 		await assert(
 			asyncProperty(
 				constantFrom(...exponents),
@@ -189,33 +190,33 @@ describe("both stages of P-1", () => {
 				integer({ min: 8, max: 400 }),
 				async (exponent, b1, ratio, slots) => {
 					const b2 = b1 * ratio;
-					const found = (await find(exponent, { b1, b2 }, { squarers: from(() => new BigIntSquarer(exponent), slots) })) ?? 1n;
+					const found = (await find(exponent, { b1, b2 }, { squarers: fakeSource(() => new BigIntSquarer(exponent), slots) })) ?? 1n;
 					expect(((1n << BigInt(exponent)) - 1n) % found).toBe(0n);
 					for (const q of factors.get(exponent) ?? []) {
-						if (!isPromised(q, exponent, { b1, b2 })) continue;
-						promised++;
+						if (!mustBeFound(q, exponent, { b1, b2 })) continue;
+						checked++;
 						expect(found % q, `${q} of M${exponent}`).toBe(0n);
 					}
-					if (exponent < 500) expect(found % plain(exponent, { b1, b2 })).toBe(0n);
+					if (exponent < 500) expect(found % referencePMinusOne(exponent, { b1, b2 })).toBe(0n);
 				},
 			),
 			{ numRuns: 60 },
 		);
-		expect(promised).toBeGreaterThan(10);
+		expect(checked).toBeGreaterThan(10);
 	});
 
 	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)("find with %s what the reference finds", async (kernel) => {
 		for (const exponent of [1009, 1213, 2357, 4567]) {
 			const bounds = { b1: 60, b2: 3000 };
-			const squarers = from((slots = 0, coefficients = 0) => createSquarer(exponent, { kernel, slots, coefficients }), 200);
+			const squarers = fakeSource((slots = 0, coefficients = 0) => createSquarer(exponent, { kernel, slots, coefficients }), 200);
 			expect(await find(exponent, bounds, { squarers }), `M${exponent}`).toBe(await find(exponent, bounds));
 		}
 	});
 
 	const findsKnownFactor = (index: number) => async () => {
-		const row = promisedFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index);
+		const row = stageTwoFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index);
 		if (row === undefined) throw new Error("no known factors");
-		const squarers = from((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
+		const squarers = fakeSource((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
 		expect(await find(row.exponent, row, { squarers }), JSON.stringify(row)).toBe(candidateFor(row));
 	};
 	it("find a known factor just below 1.2 million with the smallest sufficient bounds", { tags: "long" }, findsKnownFactor(0));
@@ -227,23 +228,26 @@ describe("both stages of P-1", () => {
 		{ slots: 100, later: 500 },
 		{ slots: 500, later: 500 },
 		{ slots: 500, later: 30 },
-	])("save in the second stage when aborted, and go on from there, with $slots residues and then $later", async ({ slots, later }) => {
-		const exponent = 1213;
-		const bounds = { b1: 100, b2: 300_000 };
-		const withSlots = (count: number) => from(() => new BigIntSquarer(exponent), count);
-		const whole = counter();
-		const expected = await find(exponent, bounds, { ...whole, squarers: withSlots(slots) });
-		const abort = new AbortController();
-		const before = counter((squarings) => void (squarings > whole.squarings() / 3 && abort.abort()));
-		const options = { dataDir, signal: abort.signal };
-		await expect(find(exponent, bounds, { ...before, squarers: withSlots(slots), options })).rejects.toThrow("aborted");
-		expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-100-300000.save`, `M${exponent}-p-1-100.save`]);
-		const after = counter();
-		expect(await find(exponent, bounds, { ...after, squarers: withSlots(later), options: { dataDir } })).toBe(expected);
-		// What was done is not done again, but for what a new beginning costs.
-		if (later === slots) expect(before.squarings() + after.squarings()).toBeLessThan(1.6 * whole.squarings());
-		expect(await readdir(join(dataDir, "tests"))).toEqual([]);
-	});
+	])(
+		"save in the second stage when aborted, and resume from there, with memory for $slots residues and then $later",
+		async ({ slots, later }) => {
+			const exponent = 1213;
+			const bounds = { b1: 100, b2: 300_000 };
+			const withSlots = (count: number) => fakeSource(() => new BigIntSquarer(exponent), count);
+			const uninterrupted = counter();
+			const expected = await find(exponent, bounds, { ...uninterrupted, squarers: withSlots(slots) });
+			const abort = new AbortController();
+			const before = counter((squarings) => void (squarings > uninterrupted.squarings() / 3 && abort.abort()));
+			const options = { dataDir, signal: abort.signal };
+			await expect(find(exponent, bounds, { ...before, squarers: withSlots(slots), options })).rejects.toThrow("aborted");
+			expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-100-300000.save`, `M${exponent}-p-1-100.save`]);
+			const after = counter();
+			expect(await find(exponent, bounds, { ...after, squarers: withSlots(later), options: { dataDir } })).toBe(expected);
+			// No work is repeated, except for the preparation of the second stage.
+			if (later === slots) expect(before.squarings() + after.squarings()).toBeLessThan(1.6 * uninterrupted.squarings());
+			expect(await readdir(join(dataDir, "tests"))).toEqual([]);
+		},
+	);
 
 	it.each([
 		{ step: 30, length: 1, powers: 0, slots: 9 },
@@ -253,7 +257,7 @@ describe("both stages of P-1", () => {
 		const [base, first] = [residueBytes(3n ** 40n, exponent), residueBytes(3n ** 40n - 1n, exponent)];
 		const [b2, plan] = [400, { ...sizes, squarings: 1 }];
 		let [covered, start] = [20, first];
-		/** From each place where it stops another one goes on. */
+		// Each stage stops as soon as it has made progress, and a new one resumes from its state.
 		while (covered < b2) {
 			const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
 			while (!stage.finished && stage.state().doneUpTo === covered) await (stage.checkDue ? stage.check() : stage.advance(1));
@@ -287,10 +291,12 @@ describe("both stages of P-1", () => {
 		const bounds = { b1: 100, b2: 300_000 };
 		const expected = await find(exponent, bounds);
 		const lines: string[] = [];
-		const doubts = [0.1, 0.1, 0.45, 0.1, Number.NaN];
-		const doubted = new BigIntSquarer(exponent);
-		doubted.takeRoundOff = () => doubts.shift() ?? 0.1;
-		expect(await find(exponent, bounds, { squarers: from(() => doubted, slots), onWarning: (line) => lines.push(line) })).toBe(expected);
+		const roundOffs = [0.1, 0.1, 0.45, 0.1, Number.NaN];
+		const inexact = new BigIntSquarer(exponent);
+		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
+		expect(await find(exponent, bounds, { squarers: fakeSource(() => inexact, slots), onWarning: (line) => lines.push(line) })).toBe(
+			expected,
+		);
 		expect(lines).toHaveLength(2);
 	});
 
@@ -305,20 +311,20 @@ describe("both stages of P-1", () => {
 	});
 
 	it("report if there is too little memory", async () => {
-		const squarers = from(() => new BigIntSquarer(1213), 5);
+		const squarers = fakeSource(() => new BigIntSquarer(1213), 5);
 		await expect(find(1213, { b1: 100, b2: 200 }, { squarers })).rejects.toThrow("more memory");
 	});
 });
 
-/** k of q = 2kp + 1, without what is in the order of 3 anyway, is smooth to b1 but for one prime up to b2. */
-function isPromised(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
+/** Whether all prime powers in the k of q = 2kp + 1 are at most b1, except for at most one prime up to b2. */
+function mustBeFound(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
 	const powers = primePowers((q - 1n) / (2n * BigInt(exponent)));
 	const above = powers.filter(([prime, times]) => prime ** BigInt(times) > BigInt(b1));
 	return above.length === 0 || (above.length === 1 && above[0]![1] === 1 && above[0]![0] <= BigInt(b2));
 }
 
-/** By the definition. */
-function plain(exponent: number, { b1, b2 }: Bounds): bigint {
+/** P-1 written directly from its definition. Returns the gcd, which is 1 if no factor was found. */
+function referencePMinusOne(exponent: number, { b1, b2 }: Bounds): bigint {
 	const modulus = (1n << BigInt(exponent)) - 1n;
 	const power = (base: bigint, by: bigint): bigint => {
 		let result = 1n;

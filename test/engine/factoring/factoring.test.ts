@@ -1,3 +1,4 @@
+// The class Factoring: how far it searches, and the progress that it stores so that a restart repeats little work.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -100,11 +101,11 @@ describe("the progress file of factoring", () => {
 	const signal = new AbortController().signal;
 	const pathOf = (exponent: number): string => join(dataDir, "tests", `M${exponent}-factoring.json`);
 	const factorBelow = async (exponent: number, toK: number) => {
-		const faults: string[] = [];
+		const warnings: string[] = [];
 		let segments = 0;
-		const factoring = new Factoring({ ...factoringOptions(), onWarning: (line) => faults.push(line) });
+		const factoring = new Factoring({ ...factoringOptions(), onWarning: (line) => warnings.push(line) });
 		const factor = await factoring.trialFactor({ exponent, toK }, signal, () => segments++);
-		return { factor, faults, isTriedAgain: segments > 0 };
+		return { factor, warnings, isTriedAgain: segments > 0 };
 	};
 
 	it("is refused if anything in it was changed", async () => {
@@ -112,26 +113,26 @@ describe("the progress file of factoring", () => {
 		const factoring = new Factoring(factoringOptions());
 		await factoring.recordBounds(exponent, { b1: 300, b2: 9_000 });
 		const good = await readFile(pathOf(exponent), "latin1");
-		expect((await factorBelow(exponent, 2)).faults).toEqual([]);
+		expect((await factorBelow(exponent, 2)).warnings).toEqual([]);
 		for (let at = 0; at < good.length - 1; at++) {
 			await writeFile(pathOf(exponent), `${good.slice(0, at)}${good[at] === "7" ? "8" : "7"}${good.slice(at + 1)}`);
-			expect((await factorBelow(exponent, 2)).faults, `byte ${at}`).toEqual([expect.stringContaining("refused")]);
+			expect((await factorBelow(exponent, 2)).warnings, `byte ${at}`).toEqual([expect.stringContaining("refused")]);
 		}
 	});
 
 	it("may have no checksum, as in the files of the first versions", async () => {
 		await mkdir(join(dataDir, "tests"), { recursive: true });
 		await writeFile(pathOf(1_000_003), '{"exponent":1000003,"tried":1059717120}\n');
-		expect(await factorBelow(1_000_003, 562_948_265)).toEqual({ factor: undefined, faults: [], isTriedAgain: false });
+		expect(await factorBelow(1_000_003, 562_948_265)).toEqual({ factor: undefined, warnings: [], isTriedAgain: false });
 		// P-1 without a second stage, which is done.
 		await writeFile(pathOf(1_500_073), '{"exponent":1500073,"tried":2147483648,"b1":13000,"b1Done":true,"b2":0}\n');
-		expect(await factorBelow(1_500_073, 2_147_483_648)).toEqual({ factor: undefined, faults: [], isTriedAgain: false });
+		expect(await factorBelow(1_500_073, 2_147_483_648)).toEqual({ factor: undefined, warnings: [], isTriedAgain: false });
 		const factoring = new Factoring(factoringOptions());
 		expect(await factoring.chooseBounds(1_500_073, 500)).toEqual({ b1: 0, b2: 0 });
 		// The factor 30586418411057 has k = 61169656.
 		await writeFile(pathOf(250_013), '{"exponent":250013,"tried":"91169656"}\n');
-		const { factor, faults } = await factorBelow(250_013, 70_000_000);
-		expect([factor, faults.length]).toEqual([30_586_418_411_057n, 1]);
+		const { factor, warnings } = await factorBelow(250_013, 70_000_000);
+		expect([factor, warnings.length]).toEqual([30_586_418_411_057n, 1]);
 	});
 });
 

@@ -1,12 +1,12 @@
-// Known factors 2kp + 1 of Mersenne numbers near 2^1,200,000, with the bounds by which P-1 finds each: computed by another program
-// (vectors/p-minus-1-factors.c), whose list holds all of a range of exponents and k.
+// Known factors 2kp + 1 of Mersenne numbers near 2^1,200,000, with the bounds that P-1 needs to find each. An independent program
+// (vectors/p-minus-1-factors.c) computed the list, which is complete for its range of exponents and k.
 import { readFileSync } from "node:fs";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 
 export interface KnownFactor {
 	readonly exponent: number;
 	readonly k: number;
-	/** The least bounds that promise it. */
+	/** The smallest bounds with which P-1 is certain to find it. */
 	readonly b1: number;
 	readonly b2: number;
 }
@@ -23,12 +23,12 @@ export function knownFactors(): Omit<Vectors, "factors"> & { readonly factors: r
 	return { ...vectors, factors: vectors.factors.map(([exponent, k, b1, b2]) => ({ exponent, k, b1, b2 })) };
 }
 
-/** Those that the second stage finds within these bounds. */
-export function promisedFactors(most: { readonly fromK: number; readonly b1: number; readonly b2: number }): KnownFactor[] {
-	const isPromised = ({ k, b1, b2 }: KnownFactor): boolean => k >= most.fromK && b1 <= most.b1 && b2 <= most.b2 && b2 > b1;
-	// The second stage begins above 10.
+/** The known factors with k >= fromK that need the second stage, and bounds of at most b1 and b2. */
+export function stageTwoFactors(limits: { readonly fromK: number; readonly b1: number; readonly b2: number }): KnownFactor[] {
+	const isWithinLimits = ({ k, b1, b2 }: KnownFactor): boolean => k >= limits.fromK && b1 <= limits.b1 && b2 <= limits.b2 && b2 > b1;
+	// The second stage needs a B1 of at least 11.
 	return knownFactors()
-		.factors.filter(isPromised)
+		.factors.filter(isWithinLimits)
 		.map((row) => ({ ...row, b1: Math.max(11, row.b1) }))
 		.filter(({ b1, b2 }) => b2 > b1);
 }
@@ -41,19 +41,19 @@ export function candidateFor({ exponent, k }: KnownFactor): bigint {
 const ORDER = 720_720;
 const PRIMES = Array.from({ length: ORDER }, (_, i) => i + 2).filter((r) => r > 2 && ORDER % (r - 1) === 0 && isPrime(r));
 
-/** An odd number of that many bits that divides 2^exponent - 1, by chance. */
+/** Returns a random odd number with this many bits, and an exponent for which it divides 2^exponent - 1. */
 export function oddDivisor(bits: number, random: () => number): { readonly factor: bigint; readonly exponent: number } {
-	const most = 1n << BigInt(bits);
+	const limit = 1n << BigInt(bits);
 	for (;;) {
 		let factor = 1n;
 		const left = new Set(PRIMES);
 		for (;;) {
-			const fitting = [...left].filter((r) => factor * BigInt(r) < most);
+			const fitting = [...left].filter((r) => factor * BigInt(r) < limit);
 			const r = fitting[Math.floor(random() * fitting.length)];
 			if (r === undefined) break;
 			factor *= BigInt(r);
 			left.delete(r);
 		}
-		if (2n * factor > most) return { factor, exponent: ORDER * Math.ceil(random() * (2 ** 31 / ORDER - 1)) };
+		if (2n * factor > limit) return { factor, exponent: ORDER * Math.ceil(random() * (2 ** 31 / ORDER - 1)) };
 	}
 }

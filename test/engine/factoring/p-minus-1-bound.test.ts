@@ -9,8 +9,8 @@ const slots = 500;
 const none = { b1: 0, b2: 0 };
 
 describe("the choice of bounds for P-1", () => {
-	it("has Dickman's function right", () => {
-		// rho(2) = 1 - ln 2; the others from the tables of the literature.
+	it("uses correct values of Dickman's function", () => {
+		// rho(2) = 1 - ln 2; the other values are from published tables.
 		for (const [u, rho] of [
 			[0.5, 1],
 			[1, 1],
@@ -24,7 +24,7 @@ describe("the choice of bounds for P-1", () => {
 	});
 
 	it("expects about as many smooth k as there are", () => {
-		// Primes 2kp + 1 that are 1 or 7 modulo 8, k around 2^17: what divides M_p is drawn from these.
+		// Counts the possible factors of M_p with k around 2^17: the primes 2kp + 1 that are 1 or 7 modulo 8.
 		const p = 1_000_003;
 		let all = 0;
 		let smooth = 0;
@@ -44,14 +44,14 @@ describe("the choice of bounds for P-1", () => {
 		const { fromExponent, toExponent, largestK, factors } = knownFactors();
 		const exponents = Array.from({ length: toExponent - fromExponent }, (_, i) => fromExponent + i).filter(isPrime).length;
 		const exponent = (fromExponent + toExponent) / 2;
-		const mean = (k: number, bounds: Bounds): number =>
+		const expectedFactorsAbove = (k: number, bounds: Bounds): number =>
 			-Math.log1p(-factorProbability({ exponent, factoredBits: Math.log2(2 * k * exponent), ...bounds }));
 		for (const bounds of [
 			{ b1: 300, b2: 9_000 },
 			{ b1: 1_000, b2: 30_000 },
 			{ b1: 3_000, b2: 100_000 },
 		]) {
-			const expected = exponents * (mean(10_000, bounds) - mean(largestK, bounds));
+			const expected = exponents * (expectedFactorsAbove(10_000, bounds) - expectedFactorsAbove(largestK, bounds));
 			const found = factors.filter(({ k, b1, b2 }) => k >= 10_000 && b1 <= bounds.b1 && b2 <= bounds.b2).length;
 			expect(found / expected, JSON.stringify(bounds)).toBeGreaterThan(0.9);
 			expect(found / expected, JSON.stringify(bounds)).toBeLessThan(1.1);
@@ -65,8 +65,8 @@ describe("the choice of bounds for P-1", () => {
 		expect(bestBounds({ exponent: 10_000_019, factoredBits: 65, testsSaved: 0, slots })).toEqual(none);
 	});
 
-	it("grows with the exponent; the chance grows with the bound and shrinks with the depth", () => {
-		// Exponents with the bits that trial factoring reaches before it ceases to pay.
+	it("grows with the exponent; the probability of a factor grows with the bound and shrinks with the depth", () => {
+		// Exponents, each with the depth in bits up to which trial factoring is worthwhile.
 		const depths = [
 			[1e6, 51],
 			[3e6, 55],
@@ -81,9 +81,9 @@ describe("the choice of bounds for P-1", () => {
 			expect(rising).toEqual(rising.toSorted((a, b) => a - b));
 		}
 		expect(bounds[0]?.b1).toBeGreaterThan(1_000);
-		const chances = [1e4, 1e5, 1e6, 1e7].map((b1) => factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }));
-		expect(chances).toEqual(chances.toSorted((a, b) => a - b));
-		expect(chances[3]).toBeLessThan(1);
+		const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) => factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }));
+		expect(probabilities).toEqual(probabilities.toSorted((a, b) => a - b));
+		expect(probabilities[3]).toBeLessThan(1);
 		const deeper = [60, 65, 70, 75].map((factoredBits) => factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }));
 		expect(deeper).toEqual(deeper.toSorted((a, b) => b - a));
 	});

@@ -4,8 +4,8 @@ import { convertOldSave } from "../../../src/engine/factoring/stage-one-old-save
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { leastCommonMultiple, residueBytes } from "../reference.ts";
 
-describe("the power of stage 1", () => {
-	it("is 2pE", () => {
+describe("the exponent of stage 1", () => {
+	it("is 2p times the least common multiple of 1 to B1", () => {
 		for (const [exponent, b1] of [
 			[3, 2],
 			[23, 40],
@@ -15,7 +15,7 @@ describe("the power of stage 1", () => {
 			expect(BigInt(`0b${stageOneExponent(exponent, b1)}`)).toBe(2n * BigInt(exponent) * leastCommonMultiple(b1));
 	});
 
-	it("is continued from every save of earlier versions, which multiplied at the ends of windows", () => {
+	it("is resumed at the right bit from every save of earlier versions, which used sliding windows", () => {
 		const [exponent, window] = [2203, 4];
 		const power = stageOneExponent(exponent, 60);
 		const modulus = (1n << BigInt(exponent)) - 1n;
@@ -33,15 +33,15 @@ describe("the power of stage 1", () => {
 	});
 });
 
-/** As that version left it: 3 to the first window and to all that had ended. */
+/** A save as those versions wrote it. Its residue includes the first window and every later one that had ended. */
 function oldSave({ exponent, power, window, iteration }: { exponent: number; power: string; window: number; iteration: number }) {
 	const squarer = new BigIntSquarer(exponent);
 	squarer.load(3n ** BigInt(`0b${power.slice(0, window)}`));
 	let next = power.indexOf("1", window);
-	for (let place = window; place < window + iteration; place++) {
+	for (let index = window; index < window + iteration; index++) {
 		squarer.square(1);
 		const end = power.lastIndexOf("1", next + window - 1) + 1;
-		if (next < 0 || end !== place + 1) continue;
+		if (next < 0 || end !== index + 1) continue;
 		squarer.multiply(squarer.digitsOf(3n ** BigInt(`0b${power.slice(next, end)}`)));
 		next = power.indexOf("1", end);
 	}

@@ -18,12 +18,12 @@ const rows: readonly { exponent: number; factor: string }[] = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
 ).factors;
 
-function find(exponent: number, fromK: number, toK: number, by = kernel): Promise<bigint | undefined> {
-	return findFactor({ exponent, fromK, toK, kernel: by, onTried: () => {}, pause: () => Promise.resolve() });
+function find(exponent: number, fromK: number, toK: number, usedKernel = kernel): Promise<bigint | undefined> {
+	return findFactor({ exponent, fromK, toK, kernel: usedKernel, onTried: () => {}, pause: () => Promise.resolve() });
 }
 
 describe.each(kernels)("the factoring kernel $name", (each) => {
-	it.each(rows)("finds the published factor $factor of M$exponent by each test that reaches it", ({ exponent, factor }) => {
+	it.each(rows)("finds the published factor $factor of M$exponent with each test whose range includes it", ({ exponent, factor }) => {
 		const k = (BigInt(factor) - 1n) / BigInt(2 * exponent);
 		const bits = BigInt(factor).toString(2).length;
 		for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0))) {
@@ -36,17 +36,17 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 	it("reports odd numbers of all sizes exactly if 2^p = 1 modulo them", () => {
 		const random = seeded(7);
 		for (const test of each.tests) {
-			const { bits: most, minBits } = test;
-			// The neighbours of smaller ones are divisors, too.
-			const least = minBits === undefined ? 30 : minBits + 1;
-			const sizes = Array.from({ length: most - least + 1 }, (_, i) => least + i);
+			const { bits: largest, minBits } = test;
+			// Below 30 bits, a neighbour in the tested group of candidates may be a divisor too.
+			const smallest = minBits === undefined ? 30 : minBits + 1;
+			const sizes = Array.from({ length: largest - smallest + 1 }, (_, i) => smallest + i);
 			// Many at the edges, where an intermediate result would first be too long for a double.
-			const atEdges = Array.from({ length: 150 }, () => [least, most]).flat();
+			const atEdges = Array.from({ length: 150 }, () => [smallest, largest]).flat();
 			for (const bits of [...sizes, ...atEdges]) {
 				const row = oddDivisor(bits, random);
-				const place = Math.floor(random() * 64);
-				expect(each.detects(row, test, place), `${row.factor} divides 2^${row.exponent} - 1, ${test.name}`).toBe(true);
-				expect(each.detects({ ...row, exponent: row.exponent - 1 }, test, place), `${row.factor}, ${test.name}`).toBe(false);
+				const index = Math.floor(random() * 64);
+				expect(each.detects(row, test, index), `${row.factor} divides 2^${row.exponent} - 1, ${test.name}`).toBe(true);
+				expect(each.detects({ ...row, exponent: row.exponent - 1 }, test, index), `${row.factor}, ${test.name}`).toBe(false);
 			}
 		}
 	});
@@ -54,8 +54,8 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 	it("finds a factor exactly if division finds one", async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {
 			if (!isPrime(exponent)) continue;
-			const most = 3000;
-			const toK = Math.min(most, Math.floor(2 ** Math.min(50, exponent / 2) / (2 * exponent)) + 1);
+			const maxK = 3000;
+			const toK = Math.min(maxK, Math.floor(2 ** Math.min(50, exponent / 2) / (2 * exponent)) + 1);
 			const found = await find(exponent, 1, toK, each);
 			expect(found === undefined, `M${exponent}`).toBe(smallestK(exponent, toK) === undefined);
 			if (found !== undefined) expect(((1n << BigInt(exponent)) - 1n) % found).toBe(0n);
@@ -65,7 +65,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 
 describe("a search for factors", () => {
 	it("starts at a given k, and finds nothing below it", async () => {
-		// The factors of M29: 233 (k = 4), 1103 (k = 19) and 2089 (k = 36). A run begins at its modulus, 60 here.
+		// The factors of M29: 233 (k = 4), 1103 (k = 19) and 2089 (k = 36). The range is rounded outwards to multiples of 60 here.
 		expect([233n, 1103n, 2089n]).toContain(await find(29, 1, 100));
 		expect(await find(83, 1, 2)).toBe(167n);
 		expect(await find(83, 120, 240)).toBeUndefined();

@@ -3,7 +3,8 @@ import { now } from "../../../src/engine/host/machine.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
-function clockOf(seconds: number): (passed: number) => number {
+/** Fakes the uptime. The returned function advances it by some seconds, and returns the engine's time in seconds. */
+function fakeUptime(seconds: number): (passed: number) => number {
 	const uptime = vi.spyOn(process, "uptime");
 	return (passed) => {
 		uptime.mockReturnValue((seconds += passed));
@@ -12,8 +13,8 @@ function clockOf(seconds: number): (passed: number) => number {
 }
 
 it("the engine's clock stands still while the machine sleeps, or the process is stopped", () => {
-	const after = clockOf(1_000);
-	// Longer than any work was silent before, in whatever order the tests of this file run.
+	const after = fakeUptime(1_000);
+	// Many short gaps make now() forget any long ones that earlier tests left.
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	const before = after(0.06);
 	expect(after(8 * 3_600) - before).toBeCloseTo(0);
@@ -23,7 +24,7 @@ it("the engine's clock stands still while the machine sleeps, or the process is 
 });
 
 it("the engine's clock keeps running if busy programs let the process run only now and then", () => {
-	const after = clockOf(1_000_000);
+	const after = fakeUptime(1_000_000);
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	after(20);
 	const before = after(0.001);

@@ -6,8 +6,8 @@ describe("jacobi", () => {
 	it("agrees with the binary algorithm on numbers of every size and shape", () => {
 		const random = seeded(1);
 		for (let i = 0; i < 3000; i++) {
-			const modulus = bits(random, 3 + Math.floor(random() * (i % 10 === 0 ? 2000 : 200))) | 1n;
-			const value = bits(random, 1 + Math.floor(random() * 400));
+			const modulus = randomBits(random, 3 + Math.floor(random() * (i % 10 === 0 ? 2000 : 200))) | 1n;
+			const value = randomBits(random, 1 + Math.floor(random() * 400));
 			expect(jacobi(value, modulus), `(${value} | ${modulus})`).toBe(binaryJacobi(value, modulus));
 		}
 	});
@@ -15,9 +15,9 @@ describe("jacobi", () => {
 	it("agrees with the binary algorithm where both share a factor, or one is near the other", () => {
 		const random = seeded(2);
 		for (let i = 0; i < 500; i++) {
-			const common = bits(random, 60) | 1n;
-			const modulus = common * (bits(random, 300) | 1n);
-			const values = [common * bits(random, 200), modulus - 1n - BigInt(i), modulus / 2n, 1n, 0n, BigInt(i)];
+			const common = randomBits(random, 60) | 1n;
+			const modulus = common * (randomBits(random, 300) | 1n);
+			const values = [common * randomBits(random, 200), modulus - 1n - BigInt(i), modulus / 2n, 1n, 0n, BigInt(i)];
 			for (const value of values) expect(jacobi(value, modulus), `(${value} | ${modulus})`).toBe(binaryJacobi(value, modulus));
 		}
 	});
@@ -31,11 +31,11 @@ describe("jacobi", () => {
 });
 
 describe("the greatest common divisor", () => {
-	it("is Euclid's, of long and short numbers, with a common factor of any size", () => {
+	it("agrees with Euclid's algorithm for long and short numbers, with a common factor of any size", () => {
 		const random = seeded(21);
 		for (let round = 0; round < 60; round++) {
-			const common = bits(random, 1 + Math.floor(random() * 2000));
-			const [a, b] = [common * bits(random, 6000 * random()), common * bits(random, 6000 * random())];
+			const common = randomBits(random, 1 + Math.floor(random() * 2000));
+			const [a, b] = [common * randomBits(random, 6000 * random()), common * randomBits(random, 6000 * random())];
 			let [long, short] = [a, b];
 			while (short !== 0n) [long, short] = [short, long % short];
 			expect(gcd(a, b)).toBe(long);
@@ -44,7 +44,7 @@ describe("the greatest common divisor", () => {
 	});
 });
 
-function bits(random: () => number, count: number): bigint {
+function randomBits(random: () => number, count: number): bigint {
 	let value = 0n;
 	for (let i = 0; i < count; i++) value = (value << 1n) | (random() < 0.5 ? 1n : 0n);
 	return value;

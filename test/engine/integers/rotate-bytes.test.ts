@@ -5,8 +5,8 @@ import { randomBelow, seeded } from "../reference.ts";
 
 it("rotating the bytes multiplies their number by a power of 2", async () => {
 	await assert(
-		property(integer({ min: 2, max: 400 }), integer({ min: 0, max: 1e6 }), integer(), (exponent, any, seed) => {
-			const bits = any % exponent;
+		property(integer({ min: 2, max: 400 }), integer({ min: 0, max: 1e6 }), integer(), (exponent, distance, seed) => {
+			const bits = distance % exponent;
 			const residue = randomBelow(exponent, seeded(seed));
 			const bytes = bigIntToBytes(residue, Math.ceil(exponent / 8));
 			expect(bytesToBigInt(rotateBytes(bytes, bits, exponent))).toBe((residue << BigInt(bits)) % ((1n << BigInt(exponent)) - 1n));

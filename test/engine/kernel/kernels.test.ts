@@ -13,16 +13,16 @@ import { randomBelow, residueBytes, seeded } from "../reference.ts";
 
 setFlagsFromString(REVECTORIZE_FLAG);
 
-const LONGEST_OF_ALL_SHAPES = 1792;
+const MAX_LENGTH_FOR_ALL_SHAPES = 1792;
 const LONGER = [2048, 2304, 2560, 4608, 5376, 6144, 7168, 12_800, 16_384];
 
 const laneVariants = LANE_VARIANTS.filter(({ name }) => canOpen(name));
 
 for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name))) {
-	test(`${name}: squares, does shifted Lucas-Lehmer steps, and multiplies, at every length up to ${LONGEST_OF_ALL_SHAPES} in every shape`, () => {
+	test(`${name}: squares, does shifted Lucas-Lehmer steps, and multiplies, at every length up to ${MAX_LENGTH_FOR_ALL_SHAPES} in every shape`, () => {
 		const seed = Date.now();
 		const random = seeded(seed);
-		for (let length = 96; length <= LONGEST_OF_ALL_SHAPES; length += 32) {
+		for (let length = 96; length <= MAX_LENGTH_FOR_ALL_SHAPES; length += 32) {
 			for (const shape of shapesFor(length, lanes)) checkAgainstBigInt(name, shape, 1, random, seed);
 		}
 	});

@@ -67,14 +67,14 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 				const file = join(folder, `${round}.so`);
 				writeFileSync(file, sharedObject(bytes, functions));
 				const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", { return: "u64", arguments: ["pointer"] });
-				const places = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
-				const shared = places.map((place) => new Uint8Array(place.buffer));
+				const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
+				const shared = arrays.map((array) => new Uint8Array(array.buffer));
 				run(
 					ffi.getRawPointer(
 						BigUint64Array.from([...shared.map((each) => ffi.getRawPointer(each)), ...Array.from({ length: 12 }, () => 0n)]),
 					),
 				);
-				expect(unsigned(places[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
+				expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
 			}
 		} finally {
 			rmSync(folder, { recursive: true });
@@ -98,7 +98,7 @@ class Interpreter extends Assembler implements ScalarCode {
 	readonly #registers: readonly number[][];
 	readonly #masks = new Map<number, number>();
 	readonly #slots = new Map<number, readonly number[]>();
-	readonly #places = new Map<Operand, Location>();
+	readonly #locations = new Map<Operand, Location>();
 
 	constructor(code: RandomCode, vectors: VectorSet, registers: number) {
 		super(vectors);
@@ -111,9 +111,9 @@ class Interpreter extends Assembler implements ScalarCode {
 		return this.vectors.bytes / 8;
 	}
 
-	memory(place: Location): Memory {
+	memory(location: Location): Memory {
 		const memory = { base: 0, displacement: 0 };
-		this.#places.set(memory, place);
+		this.#locations.set(memory, location);
 		return memory;
 	}
 
@@ -150,14 +150,14 @@ class Interpreter extends Assembler implements ScalarCode {
 	}
 
 	override storeVector(memory: Memory, from: number): void {
-		const place = this.#places.get(memory)!;
-		if ("slot" in place) this.#slots.set(place.slot, [...this.#read(from)]);
-		else this.out.set(this.#read(from), place.offset / 8);
+		const location = this.#locations.get(memory)!;
+		if ("slot" in location) this.#slots.set(location.slot, [...this.#read(from)]);
+		else this.out.set(this.#read(from), location.offset / 8);
 	}
 
 	override loadMask(target: number, memory: Memory): void {
-		const place = this.#places.get(memory)!;
-		if ("offset" in place) this.#masks.set(target, this.#code.flags[place.offset] ?? 0);
+		const location = this.#locations.get(memory)!;
+		if ("offset" in location) this.#masks.set(target, this.#code.flags[location.offset] ?? 0);
 	}
 
 	override prefetch(): void {
@@ -174,10 +174,10 @@ class Interpreter extends Assembler implements ScalarCode {
 
 	#read(operand: Operand, broadcast = false): readonly number[] {
 		if (typeof operand === "number") return this.#registers[operand]!;
-		const place = this.#places.get(operand)!;
-		if ("slot" in place) return this.#slots.get(place.slot)!;
+		const location = this.#locations.get(operand)!;
+		if ("slot" in location) return this.#slots.get(location.slot)!;
 		const { inputs, table } = this.#code;
-		const first = place.offset / 8;
+		const first = location.offset / 8;
 		return Array.from({ length: this.#lanes }, (_, lane) => (broadcast ? table[first]! : inputs[first + lane]!));
 	}
 }

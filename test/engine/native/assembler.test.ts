@@ -14,7 +14,7 @@ it("resolves forward and backward references to labels", () => {
 	const jumps = conditions.length + 2;
 	x.mov(r9, { label: end, displacement: 16 });
 	x.vector("add", 20, 3, { label: end, displacement: 8 }, { broadcast: true });
-	// The constant that selects the lanes follows the distance.
+	// In this instruction, an immediate that selects the lanes follows the displacement.
 	x.vector("swapHalves", 20, 3, { label: end, displacement: 24 });
 	const reads = 3;
 	x.align(64);
@@ -29,9 +29,9 @@ it("resolves forward and backward references to labels", () => {
 
 it("rejects instructions that the vector instruction set does not have", () => {
 	const x = new Assembler(AVX2);
-	const place = { base: r9, displacement: 8 };
+	const memory = { base: r9, displacement: 8 };
 	expect(() => x.vector("permute", 1, 2, 3)).toThrow("VEX_Vpermpd");
-	expect(() => x.vector("add", 1, 2, place, { broadcast: true })).toThrow("AVX2");
+	expect(() => x.vector("add", 1, 2, memory, { broadcast: true })).toThrow("AVX2");
 	expect(() => x.vector("add", 1, 2, 3, { mask: 1 })).toThrow("AVX2");
 	expect(() => new Assembler(AVX512).vector("innerHalves", 1, 2, 3)).toThrow(RangeError);
 });

@@ -53,10 +53,10 @@ describe.skipIf(!isLinux)("the library", () => {
 });
 
 describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check }) => {
-	const isHere = !("reason" in openNativeLibrary(kernel));
+	const isAvailable = !("reason" in openNativeLibrary(kernel));
 
 	/** Runs a module in a copy of the program that has only this native kernel, after a change to it. Returns what the module prints as JSON. */
-	function printed(change: (code: Buffer) => void, lines: readonly string[]): unknown {
+	function runWithChangedKernel(change: (code: Buffer) => void, lines: readonly string[]): unknown {
 		const root = mkdtempSync(join(tmpdir(), "gimps-node-"));
 		try {
 			const repository = fileURLToPath(new URL("../../../", import.meta.url));
@@ -78,27 +78,27 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 
 	it.skipIf("reason" in library)("is refused where the processor lacks its instructions", () => {
 		// Every feature bit of CPUID's answer is cleared before the comparison.
-		const hide = (code: Buffer): void => {
-			const place = code.indexOf(Buffer.from(check));
-			expect(place).toBeGreaterThan(0);
-			code.fill(0, place + 3, place + check.length);
+		const hideFeatures = (code: Buffer): void => {
+			const offset = code.indexOf(Buffer.from(check));
+			expect(offset).toBeGreaterThan(0);
+			code.fill(0, offset + 3, offset + check.length);
 		};
-		const found = printed(hide, [findKernels, "console.log(JSON.stringify(findKernels({ native: true })));"]);
+		const found = runWithChangedKernel(hideFeatures, [findKernels, "console.log(JSON.stringify(findKernels({ native: true })));"]);
 		expect(found).toMatchObject({
 			kernels: ["wasm-fma-128", "wasm-128", "wasm-fma-256"],
 			refused: expect.arrayContaining([`${kernel}: the processor has no ${needs}`]),
 		});
 	});
 
-	it.skipIf(!isHere)("is not used for transforms that a wrong bit in a constant would affect", () => {
+	it.skipIf(!isAvailable)("is not used for transforms that a wrong bit in a constant would affect", () => {
 		/** sin 60 degrees, which only the transforms of 3 points use. */
 		const constant = Buffer.from(Float64Array.of(0.8660254037844386).buffer);
-		const spoil = (code: Buffer): void => {
-			const place = code.indexOf(constant) + 3;
-			code.writeUInt8(code.readUInt8(place) ^ 1, place);
+		const corrupt = (code: Buffer): void => {
+			const offset = code.indexOf(constant) + 3;
+			code.writeUInt8(code.readUInt8(offset) ^ 1, offset);
 		};
 		// 60,013 takes 3,072 words, which have 3 points; 21,701 takes 1,024.
-		const outcome = printed(spoil, [
+		const outcome = runWithChangedKernel(corrupt, [
 			findKernels,
 			`import { PlanFile } from "./src/engine/squaring/plan.ts";`,
 			`import { chosenFirst } from "./src/engine/squaring/self-check.ts";`,
@@ -118,15 +118,15 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 });
 
 describe("a kernel that the user names", () => {
-	const trust = { kernels: ["wasm-fma-256", "wasm-128"], refused: ["native-512: the processor has no AVX-512"] } as const;
+	const available = { kernels: ["wasm-fma-256", "wasm-128"], refused: ["native-512: the processor has no AVX-512"] } as const;
 
 	it("comes first, and the others remain for lengths that it does not support", () => {
-		expect(chosenFirst("wasm-128", trust).all()).toEqual(["wasm-128", "wasm-fma-256"]);
-		expect(chosenFirst("auto", trust).all()).toEqual(trust.kernels);
+		expect(chosenFirst("wasm-128", available).all()).toEqual(["wasm-128", "wasm-fma-256"]);
+		expect(chosenFirst("auto", available).all()).toEqual(available.kernels);
 	});
 
 	it("is refused with the reason if it cannot be used", () => {
-		expect(() => chosenFirst("native", trust)).toThrow(
+		expect(() => chosenFirst("native", available)).toThrow(
 			new EngineError("--kernel native cannot be used here; native-512: the processor has no AVX-512"),
 		);
 	});

@@ -1,13 +1,13 @@
 // Random straight-line code on vectors, and what it must compute. Numbers are small integers, so that all sums and products are exact.
 import type { MaskedOperation, Operation, VectorStatement } from "../../../src/engine/kernel/description.ts";
 
-/** Bits that results may have. */
-const MAX_RAISE_BITS = 50;
+/** The largest size of a result, which a double still holds exactly. */
+const MAX_RESULT_BITS = 50;
 const INPUT_BITS = 3;
 
-const TWO: readonly Operation[] = ["add", "sub", "max", "mul"];
+const BINARY_OPERATIONS: readonly Operation[] = ["add", "sub", "max", "mul"];
 type Lanes = readonly number[];
-/** Operations that move lanes, by the lanes of a vector. */
+/** Operations that move lanes, for vectors of 4 and of 8 lanes. */
 export const MOVES: Readonly<Record<number, Readonly<Partial<Record<Operation, (a: Lanes, b: Lanes) => Lanes>>>>> = {
 	4: {
 		innerHalves: ([, , a2 = 0, a3 = 0], [b0 = 0, b1 = 0]) => [a2, a3, b0, b1],
@@ -23,7 +23,7 @@ export const MOVES: Readonly<Record<number, Readonly<Partial<Record<Operation, (
 		swapNeighbours: (a) => a.map((_, lane) => a[lane ^ 1] ?? 0),
 	},
 };
-const OF_TWO_VECTORS: ReadonlySet<string> = new Set(["innerHalves", "innerNeighbours", "replaceFirstLane"]);
+const BINARY_MOVES: ReadonlySet<string> = new Set(["innerHalves", "innerNeighbours", "replaceFirstLane"]);
 
 export interface RandomCode {
 	/** Reads vectors at `input`, broadcast doubles at `table` and mask bytes at `flags`; writes vectors at `out`. */
@@ -57,33 +57,33 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 	};
 	const byLane = (compute: (lane: number) => number) => Array.from({ length: lanes }, (_, lane) => compute(lane));
 	const load = (): void => {
-		const place = below(16);
+		const index = below(16);
 		define(
-			(name) => ({ kind: "load", target: name, pointer: "input", offset: place * lanes * 8, broadcast: false }),
-			[...inputs.subarray(place * lanes, (place + 1) * lanes)],
+			(name) => ({ kind: "load", target: name, pointer: "input", offset: index * lanes * 8, broadcast: false }),
+			[...inputs.subarray(index * lanes, (index + 1) * lanes)],
 		);
 	};
 	const broadcast = (): void => {
-		const place = below(16);
+		const index = below(16);
 		define(
-			(name) => ({ kind: "load", target: name, pointer: "table", offset: place * 8, broadcast: true }),
-			byLane(() => table[place] ?? 0),
+			(name) => ({ kind: "load", target: name, pointer: "table", offset: index * 8, broadcast: true }),
+			byLane(() => table[index] ?? 0),
 		);
 	};
 	const mask = (): void => {
 		if (lanes === 4) return;
 		names++;
-		const place = below(16);
-		masks.push({ name: `k${names}`, bits: flags[place] ?? 0 });
-		statements.push({ kind: "mask", target: `k${names}`, pointer: "flags", offset: place });
+		const index = below(16);
+		masks.push({ name: `k${names}`, bits: flags[index] ?? 0 });
+		statements.push({ kind: "mask", target: `k${names}`, pointer: "flags", offset: index });
 	};
 	const operation = (): void => {
 		const [a, b, c] = [pick(values), pick(values), pick(values)];
 		const kind = below(10);
 		if (kind < 5) {
-			const name = pick(TWO);
+			const name = pick(BINARY_OPERATIONS);
 			const bits = name === "mul" ? a.bits + b.bits : Math.max(a.bits, b.bits) + 1;
-			if (bits > MAX_RAISE_BITS) return;
+			if (bits > MAX_RESULT_BITS) return;
 			const compute = {
 				add: (x: number, y: number) => x + y,
 				sub: (x: number, y: number) => x - y,
@@ -95,7 +95,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 				byLane((lane) => compute[name as keyof typeof compute](a.lanes[lane] ?? 0, b.lanes[lane] ?? 0)),
 			);
 		} else if (kind < 8) {
-			if (Math.max(a.bits + b.bits, c.bits) + 1 > MAX_RAISE_BITS) return;
+			if (Math.max(a.bits + b.bits, c.bits) + 1 > MAX_RESULT_BITS) return;
 			const sign = below(2) === 0 ? 1 : -1;
 			define(
 				(target) => ({
@@ -108,7 +108,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 			);
 		} else if (kind === 8) {
 			const [move, compute] = pick(Object.entries(MOVES[lanes] ?? {}));
-			const operands = OF_TWO_VECTORS.has(move) ? [a.name, b.name] : [a.name];
+			const operands = BINARY_MOVES.has(move) ? [a.name, b.name] : [a.name];
 			define((target) => ({ kind: "operation", target, operation: move as Operation, operands }), compute(a.lanes, b.lanes));
 		} else where(a, b, c);
 	};
@@ -116,7 +116,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		if (masks.length === 0) return;
 		const chosen = pick(masks);
 		const name: MaskedOperation = pick(["sub", "copy"]);
-		if (Math.max(a.bits, b.bits) + 1 > MAX_RAISE_BITS) return;
+		if (Math.max(a.bits, b.bits) + 1 > MAX_RESULT_BITS) return;
 		const compute = (lane: number) => (name === "sub" ? (a.lanes[lane] ?? 0) - (b.lanes[lane] ?? 0) : (a.lanes[lane] ?? 0));
 		define(
 			(target) => ({
@@ -129,9 +129,9 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		);
 	};
 	const store = (): void => {
-		const [place, value] = [below(16), pick(values)];
-		statements.push({ kind: "store", pointer: "out", offset: place * lanes * 8, operands: [value.name] });
-		outputs.set(value.lanes, place * lanes);
+		const [index, value] = [below(16), pick(values)];
+		statements.push({ kind: "store", pointer: "out", offset: index * lanes * 8, operands: [value.name] });
+		outputs.set(value.lanes, index * lanes);
 	};
 	load();
 	broadcast();
@@ -140,6 +140,6 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 	mask();
 	for (let i = 0; i < length; i++) pick([load, broadcast, mask, operation, operation, operation, operation, operation, store])();
 	// Stores more values, so that the test also checks those that no other statement used.
-	for (let place = 0; place < 16; place++) store();
+	for (let index = 0; index < 16; index++) store();
 	return { statements, prelude, inputs, table, flags, outputs };
 }

@@ -43,8 +43,8 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		x.data(bytes);
 		const entry = new Label();
 		entry.offset = functions.find(({ name }) => name === "windows_run")?.offset;
-		// Its arguments are the globals and a record. It loads ten vectors and two integers from the record into registers, calls the entry, and writes
-		// the registers to the record behind them.
+		// The caller takes the globals and a record. It loads ten vectors and two integers from the record into registers, calls the entry, and writes
+		// the registers to the second half of the record.
 		const caller = { name: "caller", offset: x.length };
 		const line = (i: number) => ({ base: rbx, displacement: 64 * i });
 		for (const register of [rbx, rdi]) x.push(register);
@@ -74,8 +74,8 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		expect(call(ffi.getRawPointer(globals), ffi.getRawPointer(record))).toBe(42);
 		for (let i = 0; i < 12; i++) {
 			// Windows preserves only the lowest 128 bits of a vector.
-			const kept = i < 10 ? 2 : 1;
-			expect(record.subarray(8 * (12 + i), 8 * (12 + i) + kept), `line ${i}`).toEqual(record.subarray(8 * i, 8 * i + kept));
+			const preserved = i < 10 ? 2 : 1;
+			expect(record.subarray(8 * (12 + i), 8 * (12 + i) + preserved), `line ${i}`).toEqual(record.subarray(8 * i, 8 * i + preserved));
 		}
 	});
 });

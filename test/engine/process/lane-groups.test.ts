@@ -3,7 +3,7 @@ import { chooseGroup, fitsLanes, type TestTask } from "../../../src/engine/proce
 import { Tasks } from "../../../src/engine/process/tasks.ts";
 import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
 
-/** Returns the groups that are tested side by side in four lanes, if tests of these exponents arrive one after another. prp: those that are PRP tests. */
+/** Returns the groups that are tested side by side in four lanes, if tests of these exponents arrive one after another. Those in `prp` are PRP tests. */
 function groupsOf(exponents: readonly number[], prp: readonly number[] = []): readonly (readonly number[])[] {
 	const tasks = new Tasks();
 	const arriving = [...exponents];
@@ -38,9 +38,9 @@ describe("the groups of small exponents", () => {
 	});
 
 	it("have only one kind of test", () => {
-		const near = [30011, 30013, 30029, 30047, 30059, 30071, 30089, 30091];
-		const [some, others] = [near.filter((_, i) => i % 2 === 0), near.filter((_, i) => i % 2 === 1)];
-		expect(groupsOf(near, some)).toEqual([some, others]);
+		const exponents = [30011, 30013, 30029, 30047, 30059, 30071, 30089, 30091];
+		const [some, others] = [exponents.filter((_, i) => i % 2 === 0), exponents.filter((_, i) => i % 2 === 1)];
+		expect(groupsOf(exponents, some)).toEqual([some, others]);
 	});
 
 	it("have no exponents that are too small or too large, and only whole tests without a proof", () => {

@@ -1,3 +1,4 @@
+// The engine with real compute processes: results, progress, aborts, saves, and processes that are killed or crash.
 import { execFileSync } from "node:child_process";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
@@ -19,22 +20,22 @@ import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
 
 const BIG = 132_049;
-/** Progress is reported twice a second. A throttled process gets to its reports with a fraction of the work. */
+/** Progress is reported twice a second. Throttling makes a short test last for several reports, at little cost in processor time. */
 const SLOW = { throttle: 15 } as const;
-/** A test with this many squarings outlasts its observer, but is too short for the engine to measure the shapes of its transform first. */
+/** A test with this many squarings runs until it is aborted, but is too short for the engine to measure the shapes of its transform first. */
 const MANY_ITERATIONS = 60_000;
 /** This takes long enough to report progress, and to be killed, before it ends. */
-const SECONDS = { exponent: 1_973_431, iterations: 10_000, res64: "F18EADC267DE6FC1" } as const;
+const LONG_RUN = { exponent: 1_973_431, iterations: 10_000, res64: "F18EADC267DE6FC1" } as const;
 
 describe("the pool", () => {
 	const open: Engine[] = [];
 	const log: string[] = [];
 	let dataDir = "";
 	/** The priority is normal, because at the lowest one the other test files would starve these processes. */
-	const engine = async (options: Partial<EngineOptions> = {}): Promise<Engine> => {
-		const made = await createEngine({ workers: 2, threads: 1, nice: 0, onLog: (line) => log.push(line), ...options });
-		open.push(made);
-		return made;
+	const startEngine = async (options: Partial<EngineOptions> = {}): Promise<Engine> => {
+		const pool = await createEngine({ workers: 2, threads: 1, nice: 0, onLog: (line) => log.push(line), ...options });
+		open.push(pool);
+		return pool;
 	};
 
 	// Without this cache, each compute process would strip the types from the engine's sources again.
@@ -100,7 +101,7 @@ describe("the pool", () => {
 	});
 
 	it("counts processor time during factoring too", async () => {
-		const pool = await engine({ workers: 1 });
+		const pool = await startEngine({ workers: 1 });
 		const stop = new AbortController();
 		const seen: number[] = [];
 		const onOverall = (): void => {
@@ -112,11 +113,11 @@ describe("the pool", () => {
 	});
 
 	it("saves when aborted, resumes from there, and ignores a damaged save", async () => {
-		const made = await engine({ dataDir, ...SLOW });
+		const pool = await startEngine({ dataDir, ...SLOW });
 		const reason = new Error("enough");
 		const first = new AbortController();
 		let reached = 0;
-		const stopped = made.test(BIG, {
+		const stopped = pool.test(BIG, {
 			factorFirst: false,
 			signal: first.signal,
 			onProgress: ({ iteration }) => {
@@ -131,32 +132,32 @@ describe("the pool", () => {
 			iterations.push(iteration);
 			second.abort(reason);
 		};
-		await expect(made.test(BIG, { factorFirst: false, signal: second.signal, onProgress })).rejects.toBe(reason);
+		await expect(pool.test(BIG, { factorFirst: false, signal: second.signal, onProgress })).rejects.toBe(reason);
 		expect(iterations[0]).toBeGreaterThanOrEqual(reached);
 		const tests = join(dataDir, "tests");
 		for (const name of await readdir(tests)) await writeFile(join(tests, name), "gone");
-		expect(residueOf(await made.test(BIG, { factorFirst: false, iterations: 50 }))).toBe(hex64(lucasLehmerResidue(BIG, 50)));
-		expect(await made.test(1279)).toMatchObject({ prime: true });
+		expect(residueOf(await pool.test(BIG, { factorFirst: false, iterations: 50 }))).toBe(hex64(lucasLehmerResidue(BIG, 50)));
+		expect(await pool.test(1279)).toMatchObject({ prime: true });
 	});
 
 	it("tests small exponents side by side while another process has a long test", async () => {
-		const made = await engine(SLOW);
+		const pool = await startEngine(SLOW);
 		const reason = new Error("enough");
 		const stop = new AbortController();
-		const begun = new Set<number>();
+		const started = new Set<number>();
 		const onProgress = ({ exponent }: TestProgress): void => {
-			if (begun.add(exponent).size === 2) stop.abort(reason);
+			if (started.add(exponent).size === 2) stop.abort(reason);
 		};
-		const long = made.test(1_000_003, { iterations: MANY_ITERATIONS, signal: stop.signal });
+		const long = pool.test(1_000_003, { iterations: MANY_ITERATIONS, signal: stop.signal });
 		const short = [85_009, 85_021, 85_027, 85_037, 85_049, 85_061, 85_081, 85_087].map((exponent) =>
-			made.test(exponent, { factorFirst: false, signal: stop.signal, onProgress }),
+			pool.test(exponent, { factorFirst: false, signal: stop.signal, onProgress }),
 		);
 		// If they were tested one after another, the first would have a result before the second reports any progress.
 		await Promise.all([long, ...short].map((test) => expect(test).rejects.toBe(reason)));
 	});
 
 	it("tests small exponents side by side, rejects each at once when aborted, and resumes from their saves", async () => {
-		const made = await engine({ dataDir, workers: 1, ...SLOW });
+		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
 		const exponents = Array.from({ length: 1000 }, (_, i) => 40_001 + i)
 			.filter((n) => isPrime(n))
 			.slice(0, 8);
@@ -170,47 +171,47 @@ describe("the pool", () => {
 		};
 		const tests = exponents.map(async (exponent, i) => {
 			const signal = aborts[i]!.signal;
-			await expect(made.test(exponent, { factorFirst: false, signal, onProgress })).rejects.toBe(reason);
+			await expect(pool.test(exponent, { factorFirst: false, signal, onProgress })).rejects.toBe(reason);
 			ended.push(exponent);
 		});
 		await Promise.all(tests);
 		expect(ended[0]).toBe(exponents[0]);
-		// As many as lanes, which are eight at most.
+		// There is one save for each lane, and a kernel has up to eight.
 		expect((await readdir(join(dataDir, "tests"))).filter((name) => name.endsWith("-ll.save")).length).toBeGreaterThan(1);
 		const resumed: number[] = [];
 		const [, second = 0] = exponents;
-		const result = await made.test(second, { factorFirst: false, onProgress: ({ resumedAt }) => resumed.push(resumedAt) });
-		expect(residueOf(result)).toBe(residueOf(await made.test(second, { factorFirst: false })));
+		const result = await pool.test(second, { factorFirst: false, onProgress: ({ resumedAt }) => resumed.push(resumedAt) });
+		expect(residueOf(result)).toBe(residueOf(await pool.test(second, { factorFirst: false })));
 		for (const at of resumed) expect(at).toBeGreaterThan(0);
 	});
 
 	it("reports the progress and the common end time of tests that run side by side", async () => {
-		const pool = await engine({ workers: 1, ...SLOW });
+		const pool = await startEngine({ workers: 1, ...SLOW });
 		const stop = new AbortController();
 		const exponents = [60_013, 60_017, 60_029, 60_037, 60_041, 60_077, 60_083, 60_089];
-		const whole: OverallProgress[] = [];
-		let alone = 0;
+		const overall: OverallProgress[] = [];
+		let secondsAlone = 0;
 		const onProgress = ({ iteration, iterations, msPerIteration }: TestProgress): void => {
-			alone = ((iterations - iteration) * msPerIteration) / 1_000;
+			secondsAlone = ((iterations - iteration) * msPerIteration) / 1_000;
 			if (iteration > iterations / 10) stop.abort();
 		};
 		const options = {
 			factorFirst: false,
 			signal: stop.signal,
 			onProgress,
-			onOverall: (progress: OverallProgress) => void whole.push(progress),
+			onOverall: (progress: OverallProgress) => void overall.push(progress),
 		};
 		await Promise.allSettled(exponents.map((exponent) => pool.test(exponent, options)));
 		expect(stop.signal.aborted).toBe(true);
-		expect(whole.at(-1)?.stage).toBe("LL");
-		expect(whole.at(-1)?.done).toBeGreaterThan(0.1);
-		expect(whole.at(-1)?.secondsToGo).toBeGreaterThan(3 * alone);
+		expect(overall.at(-1)?.stage).toBe("LL");
+		expect(overall.at(-1)?.done).toBeGreaterThan(0.1);
+		expect(overall.at(-1)?.secondsToGo).toBeGreaterThan(3 * secondsAlone);
 	});
 
-	it("repeats the tests of a compute process that was killed, from their saves", async () => {
-		const made = await engine({ dataDir, workers: 1, saveEverySeconds: 0.2, ...SLOW });
+	it("completes the tests of a compute process that was killed", async () => {
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.2, ...SLOW });
 		let killed = false;
-		const result = made.test(374_587, {
+		const result = pool.test(374_587, {
 			iterations: 10_000,
 			onProgress: () => {
 				if (killed) return;
@@ -218,8 +219,8 @@ describe("the pool", () => {
 				for (const pid of computeProcesses()) process.kill(pid, "SIGKILL");
 			},
 		});
-		// The tests behind it must not be lost either.
-		const others = [1279, 1283].map((exponent) => made.test(exponent));
+		// The tests queued behind it must not be lost either.
+		const others = [1279, 1283].map((exponent) => pool.test(exponent));
 		expect(residueOf(await result)).toBe("DB4CA1FAD1C3E276");
 		expect((await Promise.all(others)).map(({ prime }) => prime)).toEqual([true, false]);
 		expect(killed).toBe(true);
@@ -227,7 +228,7 @@ describe("the pool", () => {
 	});
 
 	it("continues a test whose process dies repeatedly, as long as each one makes progress", { tags: "long" }, async () => {
-		const made = await engine({ dataDir, workers: 1, saveEverySeconds: 0.05 });
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05 });
 		const killed = new Set<number>();
 		const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
 			if (killed.size === 7 || iteration < resumedAt + 300) return;
@@ -236,8 +237,8 @@ describe("the pool", () => {
 				process.kill(pid, "SIGKILL");
 			}
 		};
-		const { exponent, iterations, res64 } = SECONDS;
-		expect(residueOf(await made.test(exponent, { iterations, onProgress }))).toBe(res64);
+		const { exponent, iterations, res64 } = LONG_RUN;
+		expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
 		expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
 	});
 
@@ -249,84 +250,85 @@ describe("the pool", () => {
 		const onReady = (report: KernelReport): void => {
 			if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
 		};
-		const made = await engine({ workers: 1, kernel: "native", onReady, ...SLOW });
-		expect(residueOf(await made.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
+		const pool = await startEngine({ workers: 1, kernel: "native", onReady, ...SLOW });
+		expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
 		expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
 		expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
 		expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
 	});
 
 	it("rejects a queued request at once when it is aborted, and all requests after close()", async () => {
-		const made = await engine({ workers: 1 });
+		const pool = await startEngine({ workers: 1 });
 		const abort = new AbortController();
-		const running = made.test(BIG, { factorFirst: false });
-		const waiting = made.test(86_243, { factorFirst: false, signal: abort.signal });
+		const running = pool.test(BIG, { factorFirst: false });
+		const waiting = pool.test(86_243, { factorFirst: false, signal: abort.signal });
 		abort.abort(new Error("not wanted"));
 		await expect(waiting).rejects.toThrow("not wanted");
 		const closed = expect(running).rejects.toThrow("closed");
-		await made.close();
-		await made.close();
+		await pool.close();
+		await pool.close();
 		await closed;
-		await expect(made.test(5)).rejects.toThrow("closed");
+		await expect(pool.test(5)).rejects.toThrow("closed");
 		expect(computeProcesses()).toEqual([]);
 	});
 
-	it("looks for factors by trial and by P-1", async () => {
-		const made = await engine({ workers: 1 });
-		expect(await made.factor(60_000_359, { method: "TF", bits: 30 })).toMatchObject({ method: "TF", factor: "120000719" });
-		expect(await made.factor(13, { method: "TF", bits: 20 })).toMatchObject({ factor: null });
-		expect(await made.factor(67, { method: "P-1", b1: 2677 })).toMatchObject({ method: "P-1", factor: "193707721", b1: 2677 });
-		expect(await made.factor(67, { method: "P-1", b1: 2676 })).toMatchObject({ factor: null });
-		expect(await made.factor(60_000_359, { method: "TF", from: 38, bits: 41 })).toMatchObject({ factor: null, from: 38, bits: 41 });
+	it("looks for factors by trial factoring and by P-1", async () => {
+		const pool = await startEngine({ workers: 1 });
+		expect(await pool.factor(60_000_359, { method: "TF", bits: 30 })).toMatchObject({ method: "TF", factor: "120000719" });
+		expect(await pool.factor(13, { method: "TF", bits: 20 })).toMatchObject({ factor: null });
+		expect(await pool.factor(67, { method: "P-1", b1: 2677 })).toMatchObject({ method: "P-1", factor: "193707721", b1: 2677 });
+		expect(await pool.factor(67, { method: "P-1", b1: 2676 })).toMatchObject({ factor: null });
+		expect(await pool.factor(60_000_359, { method: "TF", from: 38, bits: 41 })).toMatchObject({ factor: null, from: 38, bits: 41 });
 		// Nothing is done beyond the worthwhile depth. A search up to that depth ends at a whole number of bits.
-		expect(await made.factor(1_000_003, { method: "TF", from: 70 })).toMatchObject({ factor: null, from: 70, bits: 70 });
-		expect(await made.factor(1_000_000_007, { method: "TF", from: 85 })).toMatchObject({ factor: null, from: 85, bits: 85 });
-		const paying = await made.factor(200_003, { method: "TF", from: 40 });
-		expect(paying).toMatchObject({ bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)) });
-		const pays = { method: "P-1", b1: "auto", factoredBits: 75, testsSaved: 1 } as const;
-		expect(await made.factor(1_000_003, pays)).toMatchObject({ method: "P-1", b1: 0, factor: null });
-		await expect(made.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
+		expect(await pool.factor(1_000_003, { method: "TF", from: 70 })).toMatchObject({ factor: null, from: 70, bits: 70 });
+		expect(await pool.factor(1_000_000_007, { method: "TF", from: 85 })).toMatchObject({ factor: null, from: 85, bits: 85 });
+		const worthwhile = await pool.factor(200_003, { method: "TF", from: 40 });
+		expect(worthwhile).toMatchObject({ bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)) });
+		const notWorthwhile = { method: "P-1", b1: "auto", factoredBits: 75, testsSaved: 1 } as const;
+		expect(await pool.factor(1_000_003, notWorthwhile)).toMatchObject({ method: "P-1", b1: 0, factor: null });
+		await expect(pool.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
 	});
 
 	it("saves the progress of trial factoring when aborted, and resumes from there", async () => {
-		const made = await engine({ dataDir, workers: 1, ...SLOW });
-		const done = async (reports: number): Promise<number> => {
+		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
+		/** Aborts the search after this many reports. Returns the completed share in the first one. */
+		const firstReportedShare = async (reports: number): Promise<number> => {
 			const abort = new AbortController();
 			const shares: number[] = [];
 			const onProgress = (progress: FactorProgress): void => {
 				if (progress.kind === "TF") shares.push(progress.done);
 				if (shares.length === reports) abort.abort(new Error("enough"));
 			};
-			await expect(made.factor(1_000_003, { method: "TF", bits: 62 }, { signal: abort.signal, onProgress })).rejects.toThrow("enough");
+			await expect(pool.factor(1_000_003, { method: "TF", bits: 62 }, { signal: abort.signal, onProgress })).rejects.toThrow("enough");
 			return shares[0] ?? 0;
 		};
-		const first = await done(3);
+		const first = await firstReportedShare(3);
 		expect(first).toBeGreaterThan(0);
 		expect(await readdir(join(dataDir, "tests"))).toEqual(["M1000003-factoring.json"]);
-		expect(await done(1)).toBeGreaterThan(first);
+		expect(await firstReportedShare(1)).toBeGreaterThan(first);
 	});
 
 	it("works at the lowest priority, stops an idle process, and starts a new one for the next request", async () => {
-		const made = await createEngine({ workers: 1, threads: 1, idleSeconds: 0.2, onLog: (line) => log.push(line) });
-		open.push(made);
-		expect(await made.test(2_203)).toMatchObject({ prime: true });
+		const pool = await createEngine({ workers: 1, threads: 1, idleSeconds: 0.2, onLog: (line) => log.push(line) });
+		open.push(pool);
+		expect(await pool.test(2_203)).toMatchObject({ prime: true });
 		expect(computeProcesses().map((pid) => getPriority(pid))).toEqual([constants.priority.PRIORITY_LOW]);
 		await expect.poll(computeProcesses, { timeout: 20_000 }).toEqual([]);
-		expect(await made.test(2_281)).toMatchObject({ prime: true });
+		expect(await pool.test(2_281)).toMatchObject({ prime: true });
 		expect(log).toEqual([]);
 	});
 
 	it("stays within its share of a core, and includes the pauses in the reported time", async () => {
-		const made = await engine({ workers: 1, throttle: 20 });
+		const pool = await startEngine({ workers: 1, throttle: 20 });
 		const { promise: seen, resolve: see } = Promise.withResolvers<number>();
 		const stop = new AbortController();
-		// The start takes all of the core.
+		// The start of a process is not throttled, so the measurement begins at its second report.
 		const spent: { readonly cpu: number; readonly at: number }[] = [];
 		const onProgress = ({ msPerIteration }: TestProgress): void => {
-			spent.push({ cpu: made.cpuSeconds(), at: performance.now() / 1_000 });
+			spent.push({ cpu: pool.cpuSeconds(), at: performance.now() / 1_000 });
 			if (spent.length === 5) see(msPerIteration);
 		};
-		const test = made.test(SECONDS.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
+		const test = pool.test(LONG_RUN.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
 		const ms = await seen;
 		const [first, last] = [spent[1]!, spent[4]!];
 		const share = (last.cpu - first.cpu) / (last.at - first.at);
@@ -337,10 +339,10 @@ describe("the pool", () => {
 	});
 
 	it("never runs anything with no workers", async () => {
-		const made = await engine({ workers: 0 });
+		const pool = await startEngine({ workers: 0 });
 		const abort = new AbortController();
-		const never = made.test(5, { signal: abort.signal });
-		expect(made.parallel).toBe(0);
+		const never = pool.test(5, { signal: abort.signal });
+		expect(pool.parallel).toBe(0);
 		abort.abort(new Error("gave up"));
 		await expect(never).rejects.toThrow("gave up");
 		expect(computeProcesses()).toEqual([]);
@@ -352,7 +354,7 @@ function residueOf(result: TestResult): string {
 	return result.res64;
 }
 
-/** Children of this process that compute. */
+/** The ids of the compute processes that this process has started. */
 function computeProcesses(): number[] {
 	const rows = execFileSync("ps", ["-o", "pid=,ppid=,args=", "-A"], { encoding: "utf8" }).split("\n");
 	return rows.flatMap((row) => {

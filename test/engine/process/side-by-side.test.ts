@@ -24,10 +24,10 @@ const rows: readonly { exponent: number; res64: string }[] = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
 ).wholeLucasLehmer;
 
-/** As many as there are lanes on any machine's kernel. */
-const SOME = [1279, 1303, 1289].slice(0, lanesOf(laneKernel()));
+/** Three exponents, or two if this machine's kernel has only two lanes. The first is that of a Mersenne prime. */
+const EXPONENTS = [1279, 1303, 1289].slice(0, lanesOf(laneKernel()));
 
-interface Given {
+interface Options {
 	readonly kind?: TestKind;
 	readonly create?: (exponents: readonly number[]) => LaneSquarer;
 	readonly dataDir?: string;
@@ -36,9 +36,9 @@ interface Given {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/** The residue of each test, "alone" where a single one is to settle it, or "aborted". */
-async function together(exponents: readonly number[], given: Given = {}): Promise<string[]> {
-	const { kind = "LL", create = createLaneSquarer, dataDir = null, onSquarings, onProgress, onOverall = () => {} } = given;
+/** Runs the tests side by side. Returns for each its residue, or "alone" if it must be repeated on its own, or "aborted". */
+async function runSideBySide(exponents: readonly number[], options: Options = {}): Promise<string[]> {
+	const { kind = "LL", create = createLaneSquarer, dataDir = null, onSquarings, onProgress, onOverall = () => {} } = options;
 	const ends: string[] = [];
 	const tests = exponents.map((exponent, id): TestTask => ({
 		id,
@@ -72,31 +72,31 @@ describe("tests side by side", () => {
 
 	it("give each exponent its own residue, though their tests differ in length; an apparent prime is tested again", async () => {
 		const expected = (residue: (exponent: number) => bigint) =>
-			SOME.map((exponent) => (exponent === 1279 ? "alone" : hex64(residue(exponent))));
-		expect(await together(SOME)).toEqual(expected((exponent) => lucasLehmerResidue(exponent, exponent - 2)));
-		expect(await together(SOME, { kind: "PRP" })).toEqual(expected(fermatResidue));
+			EXPONENTS.map((exponent) => (exponent === 1279 ? "alone" : hex64(residue(exponent))));
+		expect(await runSideBySide(EXPONENTS)).toEqual(expected((exponent) => lucasLehmerResidue(exponent, exponent - 2)));
+		expect(await runSideBySide(EXPONENTS, { kind: "PRP" })).toEqual(expected(fermatResidue));
 	});
 
 	it("stop when they are aborted, and when the round-off is too large", async () => {
 		const onSquarings = (tests: readonly TestTask[]): void => tests.forEach(({ abort }) => abort.abort());
-		expect(await together([2203, 2203], { onSquarings })).toEqual(["aborted", "aborted"]);
-		expect(await together([2281], { create: (all) => createLaneSquarer(all, { length: 96 }) })).toEqual(["alone"]);
+		expect(await runSideBySide([2203, 2203], { onSquarings })).toEqual(["aborted", "aborted"]);
+		expect(await runSideBySide([2281], { create: (all) => createLaneSquarer(all, { length: 96 }) })).toEqual(["alone"]);
 	});
 
 	it("detect a flipped bit in any lane at any time (PRP)", async () => {
 		const random = seeded(12);
 		for (let round = 0; round < 20; round++) {
 			const after = Math.floor(random() * 1289);
-			const create = (exponents: readonly number[]): LaneSquarer => struck(createLaneSquarer(exponents), after, random);
-			expect(await together([1283, 1289], { create, kind: "PRP" }), `after ${after}`).toEqual(["alone", "alone"]);
+			const create = (exponents: readonly number[]): LaneSquarer => withBitFlip(createLaneSquarer(exponents), after, random);
+			expect(await runSideBySide([1283, 1289], { create, kind: "PRP" }), `after ${after}`).toEqual(["alone", "alone"]);
 		}
 	});
 
 	it.each(["LL", "PRP"] as const)("leave states from which single tests can resume (%s)", async (kind) => {
-		const exponents = [1283, ...SOME.slice(1)];
-		const results = await together(exponents, { kind });
+		const exponents = [1283, ...EXPONENTS.slice(1)];
+		const results = await runSideBySide(exponents, { kind });
 		const states: SequenceState[] = [];
-		// So slow that the steps stay short.
+		// The fake clock makes the squarings look slow, so that the steps stay short.
 		let ms = 0;
 		setClock(() => (ms += 15));
 		for (let ends = ["aborted"], steps = 1; ends.includes("aborted"); steps++) {
@@ -104,7 +104,7 @@ describe("tests side by side", () => {
 			const onSquarings = (tests: readonly TestTask[]): void => {
 				if (--left === 0) for (const { abort } of tests) abort.abort();
 			};
-			ends = await together(exponents, { kind, dataDir, onSquarings });
+			ends = await runSideBySide(exponents, { kind, dataDir, onSquarings });
 			for (const name of readdirSync(join(dataDir, "tests"))) {
 				states.push(decodeSave(readFileSync(join(dataDir, "tests", name))).state);
 				rmSync(join(dataDir, "tests", name));
@@ -134,13 +134,13 @@ describe("tests side by side", () => {
 	});
 
 	it("report no progress beyond their own ends, although they run until the longest is done", async () => {
-		// So slow that each step is told of.
+		// The fake clock runs so fast that every step is reported.
 		let ms = 0;
 		setClock(() => (ms += 1_000));
-		const told: TestProgress[] = [];
-		await together(SOME.slice(0, 2), { onProgress: (progress) => told.push(progress) });
-		const furthest = SOME.slice(0, 2).map((one) =>
-			Math.max(...told.filter(({ exponent }) => exponent === one).map(({ iteration }) => iteration)),
+		const reports: TestProgress[] = [];
+		await runSideBySide(EXPONENTS.slice(0, 2), { onProgress: (progress) => reports.push(progress) });
+		const furthest = EXPONENTS.slice(0, 2).map((one) =>
+			Math.max(...reports.filter(({ exponent }) => exponent === one).map(({ iteration }) => iteration)),
 		);
 		expect(furthest).toEqual([1277, 1301]);
 	});
@@ -151,8 +151,8 @@ describe("tests side by side", () => {
 		const left = new Map<number, number[]>();
 		const onOverall = ({ exponent, secondsToGo }: OverallProgress): void =>
 			void left.set(exponent, [...(left.get(exponent) ?? []), secondsToGo]);
-		const [one = 0, other = 0] = SOME;
-		await together([one, other], { onOverall });
+		const [one = 0, other = 0] = EXPONENTS;
+		await runSideBySide([one, other], { onOverall });
 		expect(left.get(one)!.length).toBeGreaterThan(2);
 		expect(left.get(one)).toEqual(left.get(other));
 	});
@@ -165,23 +165,23 @@ describe("tests side by side", () => {
 		};
 		let ms = 0;
 		setClock(() => (ms += 1_000));
-		const [short = 0] = SOME;
-		await together([short, short * 2 + 1], { onSquarings });
-		// The function is called once for each test after every step, and in this slow clock a step has one squaring after the first.
+		const [short = 0] = EXPONENTS;
+		await runSideBySide([short, short * 2 + 1], { onSquarings });
+		// The function is called once for each test after every step, and with this fake clock every step but the first has one squaring.
 		expect(squarings / 2).toBeLessThan(short);
 	});
 
 	it("agree with published residues when an engine runs them", async () => {
 		const engine = await createEngine({ workers: 2, threads: 1 });
-		const wanted = rows.filter(({ exponent }) => exponent < 20_000);
-		const results = await Promise.all(wanted.map(({ exponent }) => engine.test(exponent, { factorFirst: false })));
+		const small = rows.filter(({ exponent }) => exponent < 20_000);
+		const results = await Promise.all(small.map(({ exponent }) => engine.test(exponent, { factorFirst: false })));
 		await engine.close();
-		expect(results.map((result) => ("res64" in result ? result.res64 : result.factor))).toEqual(wanted.map(({ res64 }) => res64));
+		expect(results.map((result) => ("res64" in result ? result.res64 : result.factor))).toEqual(small.map(({ res64 }) => res64));
 	});
 });
 
-/** The same squarer, one of whose words loses a bit after so many squarings. */
-function struck(inner: LaneSquarer, after: number, random: () => number): LaneSquarer {
+/** Wraps a squarer so that one random bit flips in one of its first two lanes, at the end of the call that exceeds `after` squarings. */
+function withBitFlip(inner: LaneSquarer, after: number, random: () => number): LaneSquarer {
 	let done = 0;
 	return new Proxy(inner, {
 		get(target, name) {

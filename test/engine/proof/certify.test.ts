@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { certify } from "../../../src/engine/proof/certify.ts";
 import { powerResidue, randomBelow, seeded } from "../reference.ts";
 import { certificateHash, littleEndian } from "./plain-proof.ts";
-import { squarers } from "./verify.ts";
+import { squarers } from "./verify-in-process.ts";
 
 let dataDir = "";
 beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "certify-"))));
@@ -21,7 +21,7 @@ const quiet = {
 	onWarning: () => {},
 };
 
-it("gives the hash of the end value, also after a stop", async () => {
+it("gives the hash of the end value, also after an abort", async () => {
 	const [exponent, squarings] = [4_423, 7_000];
 	const seed = Date.now();
 	const start = randomBelow(exponent, seeded(seed)) + 1n;

@@ -1,14 +1,16 @@
 // A reference prover and verifier for PRP proofs, written directly from the protocol without any code of src/. The engine's are compared with them.
 import { createHash } from "node:crypto";
 
-export interface PlainProof {
+export interface ReferenceProof {
 	readonly header: string;
-	/** B and the middles. */
+	/** The final residue B, then the middle residues. */
 	readonly residues: readonly bigint[];
+	/** The size of each residue in the file. */
 	readonly bytes: number;
 }
 
-export interface Plain {
+/** What a proof is about: `squarings` squarings of `base` (default 3) modulo `modulus`. `number` and `power` go into the header. */
+export interface Statement {
 	readonly number: string;
 	readonly modulus: bigint;
 	readonly squarings: number;
@@ -16,7 +18,7 @@ export interface Plain {
 	readonly base?: bigint;
 }
 
-export function plainPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
+export function modularPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
 	let [power, square] = [1n, base];
 	for (let left = exponent; left > 0n; left >>= 1n) {
 		if (left & 1n) power = (power * square) % modulus;
@@ -25,12 +27,15 @@ export function plainPower(base: bigint, exponent: bigint, modulus: bigint): big
 	return power;
 }
 
-/** u(i) = x(i)^(2^(span / 2)), x(i+1) = x(i)^h u(i): each middle computed from the start, all squarings anew. */
-export function plainProof(
-	{ number, modulus, squarings, power, base = 3n }: Plain,
+/**
+ * Computes each middle residue directly by squaring: u(i) = x(i)^(2^(span / 2)), x(i+1) = x(i)^h u(i). For a forgery, `tamper` changes the final
+ * residue, and `first` replaces the first middle one.
+ */
+export function referenceProof(
+	{ number, modulus, squarings, power, base = 3n }: Statement,
 	tamper = (final: bigint) => final,
 	{ bytes = Math.ceil(squarings / 8), first }: { readonly bytes?: number; readonly first?: bigint | undefined } = {},
-): PlainProof {
+): ReferenceProof {
 	const residues = [tamper(squared(base, squarings, modulus))];
 	let hash = sha3(littleEndian(residues[0]!, bytes));
 	let start = base;
@@ -40,17 +45,17 @@ export function plainProof(
 		const middle = (i === 0 ? first : undefined) ?? squared(start, span, modulus);
 		residues.push(middle);
 		hash = sha3(Buffer.concat([hash, littleEndian(middle, bytes)]));
-		start = (plainPower(start, hash.readBigUInt64LE(), modulus) * middle) % modulus;
+		start = (modularPower(start, hash.readBigUInt64LE(), modulus) * middle) % modulus;
 	}
 	return { header: `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=${number}\n`, residues, bytes };
 }
 
-export function plainFile({ header, residues, bytes }: PlainProof): Buffer {
+export function encodeProof({ header, residues, bytes }: ReferenceProof): Buffer {
 	return Buffer.concat([Buffer.from(header), ...residues.map((residue) => littleEndian(residue, bytes))]);
 }
 
-/** Whether a file proves 3^(2^squarings) modulo that number, without a look for roots of unity. */
-export function isPlainlyRight(file: Uint8Array, { number, modulus, squarings, power }: Plain): boolean {
+/** Whether a file proves 3^(2^squarings) modulo that number, without checking for roots of unity. */
+export function referenceAccepts(file: Uint8Array, { number, modulus, squarings, power }: Statement): boolean {
 	const header = `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=${number}\n`;
 	const bytes = Math.ceil(squarings / 8);
 	const content = Buffer.from(file);
@@ -64,8 +69,8 @@ export function isPlainlyRight(file: Uint8Array, { number, modulus, squarings, p
 		hash = sha3(Buffer.concat([hash, piece(i)]));
 		const h = hash.readBigUInt64LE();
 		if (span % 2 === 1) b = (b * b) % modulus;
-		b = (plainPower(middle, h, modulus) * b) % modulus;
-		a = (plainPower(a, h, modulus) * middle) % modulus;
+		b = (modularPower(middle, h, modulus) * b) % modulus;
+		a = (modularPower(a, h, modulus) * middle) % modulus;
 		span = Math.ceil(span / 2);
 	}
 	return squared(a, span, modulus) === b;
@@ -80,7 +85,7 @@ function sha3(bytes: Uint8Array): Buffer {
 	return createHash("sha3-256").update(bytes).digest();
 }
 
-/** Of a certificate's end value, as GIMPS's programs print it: the last byte first. */
+/** The SHA-3 hash of a certificate's end value, as GIMPS's programs print it: the last byte first. */
 export function certificateHash(end: Uint8Array): string {
 	return Buffer.from(sha3(end).toReversed()).toString("hex").toUpperCase();
 }

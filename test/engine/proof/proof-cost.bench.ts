@@ -1,5 +1,6 @@
-// What a proof costs: a PRP test of an exponent with a proof of a power, and in the same process how long squarings take without.
-// Prints the parts in processor time, as the machine may be shared, in squarings and as a share of the test. Usage: node ... [EXPONENT [POWER]]
+// Measures what a proof adds to a PRP test: storing its residues, building it and verifying it. Prints each part in seconds, in squarings and as a
+// share of the test. It measures processor time, because the machine may be shared.
+// Usage: node test/engine/proof/proof-cost.bench.ts [EXPONENT [POWER]]
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,24 +25,24 @@ const squarers = new SquarerSource({
 	kernels: new TrustedKernels(availableKernels()),
 	plans: new PlanFile({ dataDir: null }),
 });
-const store = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: say });
+const store = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: print });
 const squarer = await squarers.fastest(exponent, { iterations: exponent, pause: () => Promise.resolve(), slots: POWER_SLOTS });
 const points = proofPoints(exponent, power);
 
 squarer.load(3n);
 let squaringSeconds = 0;
-let keepingSeconds = 0;
+let storingSeconds = 0;
 let at = 0;
 for (const point of points) {
 	squaringSeconds += timed(() => squarer.square(point - at));
 	at = point;
-	keepingSeconds += timed(() => {
-		// As where there is a shift.
+	storingSeconds += timed(() => {
+		// A real test rotates the residue to remove its shift, so that cost is included.
 		store.add(point, rotateBytes(squarer.readBytes(), 0, exponent));
 	});
 }
-say(`${exponent} squarings, ${squarer.kernel}, length ${squarer.transformLength}: ${squaringSeconds.toFixed(1)} s`);
-tell("keeping", keepingSeconds);
+print(`${exponent} squarings, ${squarer.kernel}, length ${squarer.transformLength}: ${squaringSeconds.toFixed(1)} s`);
+printCost("storing", storingSeconds);
 
 const path = join(folder, "made.proof");
 const builtBefore = processorSeconds();
@@ -49,8 +50,8 @@ const residue = async (point: number): Promise<Buffer> => (await store.read(poin
 await writeAtomically(path, buildProof({ power, residue, squarer, pause: () => Promise.resolve() }));
 const buildingSeconds = processorSeconds() - builtBefore;
 squarer.close();
-tell("building", buildingSeconds);
-tell("keeping and building", keepingSeconds + buildingSeconds);
+printCost("building", buildingSeconds);
+printCost("storing and building", storingSeconds + buildingSeconds);
 
 const verifiedBefore = processorSeconds();
 const verdict = await verifyProof(path, {
@@ -58,14 +59,14 @@ const verdict = await verifyProof(path, {
 	squarers,
 	onProgress: () => {},
 	onSquarings: () => {},
-	onWarning: say,
+	onWarning: print,
 });
 const verifyingSeconds = processorSeconds() - verifiedBefore;
-tell("verifying", verifyingSeconds);
-say(
+printCost("verifying", verifyingSeconds);
+print(
 	`verifying: ${((verifyingSeconds / squaringSeconds) * 2 ** power).toFixed(2)} times 1/${2 ** power} of the test; ${verdict.refusal ?? "it holds"}`,
 );
-say(`peak memory ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
+print(`peak memory ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
 await rm(folder, { recursive: true });
 
 function timed(work: () => void): number {
@@ -79,13 +80,13 @@ function processorSeconds(): number {
 	return (user + system) / 1e6;
 }
 
-function tell(what: string, seconds: number): void {
+function printCost(what: string, seconds: number): void {
 	const share = (100 * seconds) / squaringSeconds;
-	say(
+	print(
 		`${what}: ${seconds.toFixed(2)} s, ${Math.round((seconds / squaringSeconds) * exponent)} squarings, ${share.toFixed(3)} % of the test`,
 	);
 }
 
-function say(line: string): void {
+function print(line: string): void {
 	process.stdout.write(`${line}\n`);
 }

@@ -12,40 +12,40 @@ import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
-import { isPlainlyRight, plainFile, plainProof } from "./plain-proof.ts";
-import { squarers, verifyFile } from "./verify.ts";
+import { referenceAccepts, encodeProof, referenceProof } from "./plain-proof.ts";
+import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";
 
 let dataDir = "";
 beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "proofs-"))));
 afterEach(() => rm(dataDir, { recursive: true }));
 
-function plainOf(exponent: number, power: number) {
+function mersenne(exponent: number, power: number) {
 	return { number: `M${exponent}`, modulus: (1n << BigInt(exponent)) - 1n, squarings: exponent, power };
 }
 
-interface Given {
+interface Options {
 	readonly signal?: AbortSignal;
 	readonly onSquarings?: (count: number) => void;
 	readonly onWarning?: (line: string) => void;
 	readonly saveIntervalMs?: number;
-	/** Of the proof; null: none is made. */
+	/** The name of the proof file, or null for a test without a proof. */
 	readonly name?: string | null;
 }
 
 /** A PRP test in the test's own process. */
-function testWithProof(exponent: number, power: number, given: Given = {}): Promise<ResidueResult> {
+function testWithProof(exponent: number, power: number, options: Options = {}): Promise<ResidueResult> {
 	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
-	const { name = "made.proof" } = given;
+	const { name = "made.proof" } = options;
 	const proof = name === null ? {} : { proof: { power, file: join(dataDir, name) } };
-	const { signal = new AbortController().signal, onSquarings = () => {}, onWarning = () => {}, saveIntervalMs = 1e6 } = given;
+	const { signal = new AbortController().signal, onSquarings = () => {}, onWarning = () => {}, saveIntervalMs = 1e6 } = options;
 	return new ExponentTest(
 		{ exponent, kind: "PRP", factorFirst: false, ...proof },
 		{ dataDir, saveIntervalMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onWarning },
 	).test();
 }
 
-describe("a proof of our own", () => {
+describe("a proof that the engine makes", () => {
 	it("is byte for byte that of the reference prover", async () => {
 		for (const [exponent, power] of [
 			[127, 3],
@@ -57,8 +57,8 @@ describe("a proof of our own", () => {
 			const { proof } = await testWithProof(exponent, power);
 			expect(proof, `M${exponent}`).toMatchObject({ version: 2, power, hashSize: 64 });
 			const file = await readFile(join(dataDir, "made.proof"));
-			expect(file.equals(plainFile(plainProof(plainOf(exponent, power)))), `M${exponent}, power ${power}`).toBe(true);
-			expect(await readdir(join(dataDir, "tests")), "what was kept is gone").toEqual([]);
+			expect(file.equals(encodeProof(referenceProof(mersenne(exponent, power)))), `M${exponent}, power ${power}`).toBe(true);
+			expect(await readdir(join(dataDir, "tests")), "the stored residues are removed").toEqual([]);
 		}
 	});
 
@@ -69,7 +69,7 @@ describe("a proof of our own", () => {
 			[30_011, 5],
 		] as const) {
 			await testWithProof(exponent, power);
-			expect(isPlainlyRight(await readFile(join(dataDir, "made.proof")), plainOf(exponent, power)), `M${exponent}`).toBe(true);
+			expect(referenceAccepts(await readFile(join(dataDir, "made.proof")), mersenne(exponent, power)), `M${exponent}`).toBe(true);
 		}
 	});
 
@@ -92,7 +92,7 @@ describe("a proof of our own", () => {
 		}
 		expect(stops).toBeGreaterThan(2);
 		expect(result.prime).toBe(true);
-		expect(isPlainlyRight(await readFile(join(dataDir, "made.proof")), plainOf(exponent, power))).toBe(true);
+		expect(referenceAccepts(await readFile(join(dataDir, "made.proof")), mersenne(exponent, power))).toBe(true);
 	});
 
 	it("can be made from the files on disk at any moment, so a kill loses nothing", async () => {
@@ -147,7 +147,7 @@ describe("a proof of our own", () => {
 			const onSquarings = (count: number): void => void ((done += count) > 5_607 && abort.abort());
 			await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
 			await rm(join(dataDir, "tests", "M11213-prp-residues"), { recursive: true });
-			if (hasOther) await writeFile(join(dataDir, "11213-4.proof"), plainFile(plainProof(plainOf(127, 4))));
+			if (hasOther) await writeFile(join(dataDir, "11213-4.proof"), encodeProof(referenceProof(mersenne(127, 4))));
 			const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 			expect(result).not.toHaveProperty("proof");
 			const [first, ...others] = lines;
@@ -166,7 +166,7 @@ describe("a proof of our own", () => {
 		expect(await readdir(join(dataDir, "tests"))).toEqual([]);
 	});
 
-	it("made by a compute process comes with the result, and its file is checked by one", async () => {
+	it("comes with the result of a compute process, which can also verify the file", async () => {
 		const engine = await createEngine({ workers: 1, threads: 1, dataDir });
 		try {
 			const file = join(dataDir, "proof", "M4423.proof");
@@ -189,10 +189,10 @@ describe("the stored residues", () => {
 		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
 		const points = proofPoints(127, 3);
 		for (const point of points.slice(0, 3)) store.add(point, bigIntToBytes(powerResidue(127, point), 16));
-		expect(await store.read(points[0]!)).toEqual(plainFile({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }));
+		expect(await store.read(points[0]!)).toEqual(encodeProof({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }));
 		await truncate(join(folder, `${points[1]}.residue`), 40);
 		expect(await store.read(points[1]!)).toBeUndefined();
-		// As earlier versions left those that no check had covered.
+		// Earlier versions gave this extension to residues that no error check had covered yet.
 		await rename(join(folder, `${points[2]}.residue`), join(folder, `${points[2]}.unverified`));
 		const later = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
 		expect(await later.read(points[2]!)).toBeDefined();
@@ -204,14 +204,14 @@ describe("the stored residues", () => {
 		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => lines.push(line) });
 		const points = proofPoints(127, 3);
 		await mkdir(folder);
-		// Full once: what could not be written is removed, and the link with it.
+		// Only the first write fails, because the store removes the failed file, which is this link.
 		await symlink("/dev/full", join(folder, `${points[0]}.residue`));
 		for (const point of points.slice(0, 2)) {
 			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 		}
 		for (const point of points.slice(0, 2))
-			expect(await store.read(point)).toEqual(plainFile({ header: "", residues: [powerResidue(127, point)], bytes: 16 }));
+			expect(await store.read(point)).toEqual(encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }));
 		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
 	});
 

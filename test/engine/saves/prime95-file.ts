@@ -4,11 +4,13 @@ import { powerResidue } from "../reference.ts";
 
 export const P = 1_279;
 const MODULUS = (1n << BigInt(P)) - 1n;
-/** Of Gerbicz's check: from the 100th squaring on, a factor each ten, compared after a hundred. */
+/** The Gerbicz check starts at iteration 100, multiplies every tenth residue into its product, and is due at iteration 200. */
 export const [START, BLOCK, END] = [100, 10, 200];
 const FIRST_SHIFT = 1_000;
 export const shiftAt = (iteration: number): number => Number((BigInt(FIRST_SHIFT) * 2n ** BigInt(iteration)) % BigInt(P));
+/** The shifted residue after this many squarings. */
 export const x = (iteration: number): bigint => (powerResidue(P, iteration, 3n) << BigInt(shiftAt(iteration))) % MODULUS;
+/** The Gerbicz product of this many residues. */
 export const productUpTo = (factors: number): bigint =>
 	Array.from({ length: factors }, (_, i) => x(START + i * BLOCK)).reduce((all, one) => (all * one) % MODULUS, 1n);
 
@@ -21,8 +23,8 @@ interface Parts {
 	readonly values: readonly bigint[];
 }
 
-/** As Prime95 lays it out. */
-export function fileOf({ magic, version, fields, values }: Parts): Buffer {
+/** Encodes a save in Prime95's layout, with its checksum. */
+export function prime95File({ magic, version, fields, values }: Parts): Buffer {
 	const word = (value: number): Buffer => {
 		const bytes = Buffer.alloc(4);
 		bytes.writeUInt32LE(value);
@@ -46,9 +48,9 @@ export function fileOf({ magic, version, fields, values }: Parts): Buffer {
 	return Buffer.concat([header, all]);
 }
 
-/** counter: as Prime95 has it in that state. */
-export function prp(state: number, counter: number, reached: number, values: readonly bigint[]): Buffer {
+/** The save of a PRP test at iteration `reached`. In some states, Prime95's own `counter` is lower than that. */
+export function prpSave(state: number, counter: number, reached: number, values: readonly bigint[]): Buffer {
 	const start = [0, counter, 3, shiftAt(reached), 1, 1, 1, state, shiftAt(START), BLOCK, START, counter + 1, END];
 	const proof = [6, 64, 0, 0, ...Array.from({ length: 132 }, () => 0), 1, 1, 2];
-	return fileOf({ magic: 0x87f2a91b, version: 7, fields: [...start, ...proof], values });
+	return prime95File({ magic: 0x87f2a91b, version: 7, fields: [...start, ...proof], values });
 }

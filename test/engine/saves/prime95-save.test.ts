@@ -3,11 +3,11 @@ import { decodePrime95Save, exponentOfPrime95 } from "../../../src/engine/saves/
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { InvalidSaveError } from "../../../src/engine/saves/save-file.ts";
 import { run } from "../sequence/run-sequence.ts";
-import { BLOCK, END, fileOf, P, productUpTo, prp, residueOf, shiftAt, START, x } from "./prime95-file.ts";
+import { BLOCK, END, prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./prime95-file.ts";
 
 describe("an unfinished test of Prime95", () => {
 	it("resumes at the right iteration, although Prime95 counts Lucas-Lehmer from 2", () => {
-		const file = fileOf({ magic: 0x2c7330a8, version: 1, fields: [0x00_00_01_10, 102, 7], values: [123_456_789n] });
+		const file = prime95File({ magic: 0x2c7330a8, version: 1, fields: [0x00_00_01_10, 102, 7], values: [123_456_789n] });
 		expect(exponentOfPrime95(file)).toBe(P);
 		expect(decodePrime95Save(file)).toMatchObject({
 			iterations: P - 2,
@@ -16,15 +16,15 @@ describe("an unfinished test of Prime95", () => {
 		});
 	});
 
-	// In each state of its check: what it holds, how far the chain is, and the factors in the product.
+	// One row for each state of Prime95's Gerbicz check: the file, and the iteration and Gerbicz product with which the test must resume.
 	it.each([
-		["at a block's start", prp(22, START, START, [x(START), x(START)]), START, undefined],
-		["within one", prp(23, 134, 134, [x(134), x(START), productUpTo(4)]), 134, productUpTo(4)],
-		["before a factor", prp(24, 139, 140, [x(140), x(START), productUpTo(4)]), 140, productUpTo(5)],
-		["in the check", prp(25, 193, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
-		["behind it", prp(26, 199, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
-		["before it is compared", prp(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]), END, undefined],
-	])("of a probable prime goes on %s, without an error", async (_, file, iteration, product) => {
+		["at a block's start", prpSave(22, START, START, [x(START), x(START)]), START, undefined],
+		["within a block", prpSave(23, 134, 134, [x(134), x(START), productUpTo(4)]), 134, productUpTo(4)],
+		["before a multiplication into the product", prpSave(24, 139, 140, [x(140), x(START), productUpTo(4)]), 140, productUpTo(5)],
+		["in the check", prpSave(25, 193, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
+		["late in the check", prpSave(26, 199, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
+		["before the check's comparison", prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]), END, undefined],
+	])("resumes a PRP test that was saved %s, without an error", async (_, file, iteration, product) => {
 		const { state, proofPower } = decodePrime95Save(file);
 		const point = (at: number) => ({ iteration: at, shift: shiftAt(at), residue: residueOf(x(at)) });
 		expect(state.current).toEqual(point(iteration));
@@ -44,8 +44,8 @@ describe("an unfinished test of Prime95", () => {
 		expect(residue).toBe(9n);
 	});
 
-	it("is refused if anything in it is wrong", () => {
-		const file = prp(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]);
+	it("is refused if it is damaged or truncated", () => {
+		const file = prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]);
 		for (const at of [0, 60, 100, file.length - 1]) {
 			const damaged = Buffer.from(file);
 			damaged[at]! ^= 1;

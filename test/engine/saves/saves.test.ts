@@ -11,7 +11,7 @@ import { powerResidue, residueBytes, seeded } from "../reference.ts";
 
 const EXPONENT = 521;
 const obstacle = diskObstacle();
-if (obstacle !== undefined) console.log(`no full disks: ${obstacle}`);
+if (obstacle !== undefined) console.log(`a full disk is not tested: ${obstacle}`);
 
 function save(iteration: number, seconds = 1.5): Save {
 	const residue = (at: number) => residueBytes(powerResidue(EXPONENT, at), EXPONENT);
@@ -30,7 +30,7 @@ describe("the save format", () => {
 		expect(decodeSave(Buffer.concat([...encodeSave(without)]))).toEqual(without);
 	});
 
-	it("refuses every truncation and every flipped bit", () => {
+	it("refuses every truncation, and a flipped bit in any byte", () => {
 		const file = Buffer.concat([...encodeSave(save(100))]);
 		for (let length = 0; length < file.length; length++) expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
 		for (let at = 0; at < file.length; at++) {
@@ -49,14 +49,14 @@ describe("the save format", () => {
 
 describe("the saves of a test", () => {
 	let folder = "";
-	const faults: string[] = [];
-	const open = () => new SaveStore(folder, "M521-prp", (line) => faults.push(line));
+	const warnings: string[] = [];
+	const open = () => new SaveStore(folder, "M521-prp", (line) => warnings.push(line));
 	const path = (name: string) => join(folder, name);
 	const readIteration = async () => (await open().read({ exponent: EXPONENT, kind: "PRP" }))?.state.current.iteration;
 
 	beforeEach(async () => {
 		folder = join(await mkdtemp(join(tmpdir(), "saves-")), "tests");
-		faults.length = 0;
+		warnings.length = 0;
 	});
 	afterEach(() => rm(join(folder, ".."), { recursive: true }));
 
@@ -76,7 +76,7 @@ describe("the saves of a test", () => {
 		latest[at] = (latest[at] ?? 0) ^ 4;
 		await writeFile(path("M521-prp.save"), latest);
 		expect(await readIteration()).toBe(10);
-		expect(faults.join()).toContain("refused");
+		expect(warnings.join()).toContain("refused");
 		await open().write(save(30));
 		await truncate(path("M521-prp.save"), 40);
 		expect(await readIteration()).toBe(10);
@@ -87,7 +87,7 @@ describe("the saves of a test", () => {
 		await truncate(path("M521-prp.save"), 0);
 		await truncate(path("M521-prp.previous.save"), 100);
 		expect(await readIteration()).toBeUndefined();
-		expect(faults).toHaveLength(2);
+		expect(warnings).toHaveLength(2);
 	});
 
 	it("are removed long after the test's end, and never before it", async () => {
@@ -108,8 +108,8 @@ describe("the saves of a test", () => {
 	it("leave no temporary files of killed processes, but files that may still be written stay", async () => {
 		await open().write(save(10));
 		const { pid: dead } = spawnSync(process.execPath, ["-e", ""]);
-		const [ofDead, old, current] = [`M521-prp.save.${dead}.tmp`, `M523-prp.save.${process.pid}.tmp`, `M541-prp.save.${process.pid}.tmp`];
-		for (const name of [ofDead, old, current]) await writeFile(path(name), "half");
+		const [orphaned, old, current] = [`M521-prp.save.${dead}.tmp`, `M523-prp.save.${process.pid}.tmp`, `M541-prp.save.${process.pid}.tmp`];
+		for (const name of [orphaned, old, current]) await writeFile(path(name), "half");
 		const hourAgo = new Date(Date.now() - 3_600_000);
 		await utimes(path(old), hourAgo, hourAgo);
 		await removeOldSaves(folder);
@@ -125,7 +125,7 @@ describe("the saves of a test", () => {
 		expect(await readIteration()).toBe(EXPONENT);
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readdir(folder)).toEqual([]);
-		// A full disk took no save, and the gigabytes that were kept for a proof are of no use any more.
+		// On a full disk there may be no save at all. The residues for a proof, which can take gigabytes, must be removed then too.
 		await mkdir(path("M521-prp-residues"));
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readdir(folder)).toEqual([]);
@@ -137,7 +137,7 @@ describe("the saves of a test", () => {
 		await mkdir(path("M521-prp-residues"), { recursive: true });
 		for (const name of [...others, "M521-factoring.json"]) await writeFile(path(name), "");
 		await writeFile(path("M521-prp-residues/20.residue"), "");
-		const tidy = async (minutes: number): Promise<void> => {
+		const removeAtAge = async (minutes: number): Promise<void> => {
 			const then = new Date(Date.now() - minutes * 60_000);
 			for (const name of await readdir(folder)) await utimes(path(name), then, then);
 			await removeSuperseded(folder, (exponent) => exponent === EXPONENT);
@@ -149,9 +149,9 @@ describe("the saves of a test", () => {
 			[1_000_000, 30 * 24 * 60],
 		] as const) {
 			await open().write(save(10, seconds));
-			await tidy(minutes - 0.5);
+			await removeAtAge(minutes - 0.5);
 			expect(await readIteration()).toBe(10);
-			await tidy(minutes + 0.5);
+			await removeAtAge(minutes + 0.5);
 			expect((await readdir(folder)).toSorted()).toEqual(others.toSorted());
 		}
 		await removeSuperseded(path("missing"), () => true);
@@ -194,7 +194,7 @@ describe("the saves of a test", () => {
 		// The unfinished file of a process that died.
 		await writeFile(path("M521-prp.save.1.tmp"), "half a sa");
 		expect(await readIteration()).toBe(10);
-		// Died after the old save was renamed.
+		// The process died after the old save was renamed.
 		await open().write(save(20));
 		await rm(path("M521-prp.save"));
 		expect(await readIteration()).toBe(10);

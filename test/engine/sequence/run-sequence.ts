@@ -17,7 +17,7 @@ export interface RunOptions {
 	readonly kind: "LL" | "PRP";
 	readonly resume?: SequenceState;
 	readonly signal?: AbortSignal;
-	/** 0: a save at every turn of the loop, which is every 50 squarings here; default: none. */
+	/** With 0 it saves after every step, which has at most 50 squarings here. By default there are no regular saves. */
 	readonly saveIntervalMs?: number;
 	readonly safer?: (failed: Squarer, error: RunError) => Squarer;
 	readonly onSave?: (state: SequenceState) => void;

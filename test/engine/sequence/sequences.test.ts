@@ -1,3 +1,4 @@
+// The Lucas-Lehmer and PRP tests in this process: their residues, how they resume, and how they detect and repair injected faults.
 import { describe, expect, it, vi } from "vitest";
 import type { TestProgress } from "../../../src/engine/engine.ts";
 import { bytesToBigInt, divideByNine } from "../../../src/engine/integers/residue-bytes.ts";
@@ -11,7 +12,7 @@ import { setClock } from "../host/clock.ts";
 import { createSquarer } from "../squaring/create-squarer.ts";
 import { fermatResidue, hex64, lucasLehmerResidue, powerResidue, residueBytes, seeded } from "../reference.ts";
 import { type Fault, FaultySquarer } from "../squaring/faulty-squarer.ts";
-import { runStruck, struckExponent } from "../squaring/memory-faults.ts";
+import { runWithMemoryFault, faultTestExponent } from "../squaring/memory-faults.ts";
 import { run, type RunOptions, type RunOutcome } from "./run-sequence.ts";
 
 describe("Lucas-Lehmer", () => {
@@ -39,7 +40,7 @@ describe("Lucas-Lehmer", () => {
 		let caught = 0;
 		const rounds = 40;
 		for (let round = 0; round < rounds; round++) {
-			const faults: Fault[] = [{ after: 200 + Math.floor(random() * 900), place: random(), bit: Math.floor(random() * 28) }];
+			const faults: Fault[] = [{ after: 200 + Math.floor(random() * 900), position: random(), bit: Math.floor(random() * 28) }];
 			const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 			const { residue, history } = await runWithChecks({ exponent, iterations: exponent - 2, shift: round, squarer });
 			if (history.errors === 0) continue;
@@ -72,7 +73,7 @@ describe("Lucas-Lehmer", () => {
 
 describe("PRP", () => {
 	it("never reports progress beyond the end, although it keeps squaring to complete the last block of its error check", async () => {
-		// Every look at the clock takes a second, so that each turn reports.
+		// The fake clock advances by a second at each reading, so that every step is reported.
 		let now = 0;
 		setClock(() => (now += 1_000));
 		const exponent = 1_277;
@@ -105,7 +106,7 @@ describe("PRP", () => {
 		const exponent = isNative(kernel) ? 5101 : 1511;
 		const right = powerResidue(exponent, exponent);
 		for (let round = 0; round < 25; round++) {
-			const fault = { after: Math.floor(random() * exponent), place: random(), bit: Math.floor(random() * 20) };
+			const fault = { after: Math.floor(random() * exponent), position: random(), bit: Math.floor(random() * 20) };
 			const inner = kernel === "bigint" ? new BigIntSquarer(exponent) : createSquarer(exponent, { kernel });
 			const squarer = new FaultySquarer(inner, [fault]);
 			const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: round, squarer });
@@ -116,7 +117,7 @@ describe("PRP", () => {
 
 	it("repairs several errors in one test", async () => {
 		const exponent = 2281;
-		const faults = [300, 900, 1500, 2270].map((after) => ({ after, place: 0.4, bit: 3 }));
+		const faults = [300, 900, 1500, 2270].map((after) => ({ after, position: 0.4, bit: 3 }));
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 		const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: 1, squarer });
 		expect(faults).toEqual([]);
@@ -147,7 +148,7 @@ describe("PRP", () => {
 	it("resumes from any saved state and still finds an error that occurred before the save", async () => {
 		const exponent = 1279;
 		const states: SequenceState[] = [];
-		const faults: Fault[] = [{ after: 700, place: 0.7, bit: 5 }];
+		const faults: Fault[] = [{ after: 700, position: 0.7, bit: 5 }];
 		const settings = { kind: "PRP", exponent, iterations: exponent, shift: 77 } as const;
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 		await run({ ...settings, squarer, saveIntervalMs: 0, onSave: (state) => states.push(state) });
@@ -181,8 +182,8 @@ describe("a kernel's memory", () => {
 		let repaired = 0;
 		for (let round = 0; round < 60; round++) {
 			const kernel = (["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)[round % 3] ?? "wasm-128";
-			const outcome = await runStruck({ kernel, place: random(), bit: Math.floor(random() * 8), when: random(), shift: round });
-			const exponent = struckExponent(kernel);
+			const outcome = await runWithMemoryFault({ kernel, position: random(), bit: Math.floor(random() * 8), when: random(), shift: round });
+			const exponent = faultTestExponent(kernel);
 			expect(outcome.residue, `round ${round}`).toBe(powerResidue(exponent, exponent));
 			if (outcome.history.errors > 0) repaired++;
 		}
@@ -193,7 +194,7 @@ describe("a kernel's memory", () => {
 describe("round-off", () => {
 	it("switches to a longer transform if a word may have been rounded wrongly", async () => {
 		const exponent = 21701;
-		// Far too short: 23.6 bits a word.
+		// Far too short: 24.2 bits per word.
 		const squarer = createSquarer(exponent, { length: 896 });
 		const safer = (failed: { readonly transformLength: number }) => createSquarer(exponent, { length: nextLength(failed.transformLength) });
 		const settings = { kind: "LL", exponent, iterations: 500, shift: 3, squarer, safer } as const;

@@ -5,7 +5,7 @@ export interface Fault {
 	/** Squarings done before the bit flips, checks included. */
 	readonly after: number;
 	/** The position of the word, from 0 for the first to 1 for the last. */
-	readonly place: number;
+	readonly position: number;
 	readonly bit: number;
 }
 
@@ -38,8 +38,8 @@ export class FaultySquarer implements Squarer {
 	readBytes(): Uint8Array {
 		return this.#inner.readBytes();
 	}
-	save(spent?: Digits): Digits {
-		return this.#inner.save(spent);
+	save(reusable?: Digits): Digits {
+		return this.#inner.save(reusable);
 	}
 	restore(digits: Digits): void {
 		this.#inner.restore(digits);
@@ -59,17 +59,17 @@ export class FaultySquarer implements Squarer {
 	keep(slot: number): void {
 		this.#inner.keep(slot);
 	}
-	multiplyByKept(slot: number, less?: number): void {
-		this.#inner.multiplyByKept(slot, less);
+	multiplyByKept(slot: number, subtractedSlot?: number): void {
+		this.#inner.multiplyByKept(slot, subtractedSlot);
 	}
 	get coefficients(): number {
 		return this.#inner.coefficients;
 	}
-	multiplyPolynomials(...given: Parameters<Squarer["multiplyPolynomials"]>): Iterable<number> {
-		return this.#inner.multiplyPolynomials(...given);
+	multiplyPolynomials(...args: Parameters<Squarer["multiplyPolynomials"]>): Iterable<number> {
+		return this.#inner.multiplyPolynomials(...args);
 	}
-	multiplySlots(...given: Parameters<Squarer["multiplySlots"]>): Iterable<number> {
-		return this.#inner.multiplySlots(...given);
+	multiplySlots(...args: Parameters<Squarer["multiplySlots"]>): Iterable<number> {
+		return this.#inner.multiplySlots(...args);
 	}
 	takeRoundOff(): number {
 		return this.#inner.takeRoundOff();
@@ -83,18 +83,18 @@ export class FaultySquarer implements Squarer {
 	}
 
 	square(count: number): void {
-		this.#inFaultyParts(count, (part) => this.#inner.square(part));
+		this.#squareWithFaults(count, (part) => this.#inner.square(part));
 	}
 
 	squareMinusTwo(count: number, shift: number): number {
 		let last = shift;
-		this.#inFaultyParts(count, (part) => {
+		this.#squareWithFaults(count, (part) => {
 			last = this.#inner.squareMinusTwo(part, last);
 		});
 		return last;
 	}
 
-	#inFaultyParts(count: number, square: (part: number) => void): void {
+	#squareWithFaults(count: number, square: (part: number) => void): void {
 		let left = count;
 		while (left > 0) {
 			const next = this.#faults.findIndex(({ after }) => after >= this.#done && after < this.#done + left);
@@ -103,13 +103,13 @@ export class FaultySquarer implements Squarer {
 			if (part > 0) square(part);
 			this.#done += part;
 			left -= part;
-			if (fault !== undefined) this.#strike(fault);
+			if (fault !== undefined) this.#flipBit(fault);
 		}
 	}
 
-	#strike({ place, bit }: Fault): void {
+	#flipBit({ position, bit }: Fault): void {
 		const digits = this.#inner.save();
-		const word = Math.floor(place * digits.length);
+		const word = Math.floor(position * digits.length);
 		digits[word] = (digits[word] ?? 0) ^ (1 << bit);
 		this.#inner.restore(digits);
 	}

@@ -26,11 +26,11 @@ it("uses at most the allowed memory, and at most what its kernel can address, wi
 					if (plan === undefined) continue;
 					plans++;
 					const length = lengthFor(exponent, kernel, Math.max(1, plan.length / 2));
-					const sharing = usefulThreads(length, threads);
-					const shape = defaultShape(length, kernel, sharing);
-					const { bytes } = layOut({ shape, threads: sharing, slots: plan.slots, coefficients: plan.length });
-					const most = Math.min(memoryBytes, (kernel === "native-512" ? 16 : 4) * GIB);
-					expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(most);
+					const usedThreads = usefulThreads(length, threads);
+					const shape = defaultShape(length, kernel, usedThreads);
+					const { bytes } = layOut({ shape, threads: usedThreads, slots: plan.slots, coefficients: plan.length });
+					const maxBytes = Math.min(memoryBytes, (kernel === "native-512" ? 16 : 4) * GIB);
+					expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(maxBytes);
 				}
 			}
 		}
@@ -44,7 +44,7 @@ it("reports that there is too little memory if the kernel cannot address it", as
 });
 
 it("has room for polynomials with the next kernel if the first one fails their check", async () => {
-	class Doubtful extends TrustedKernels {
+	class FirstKernelFails extends TrustedKernels {
 		#isRefused = false;
 		override get usable(): readonly KernelName[] {
 			return super.usable.slice(this.#isRefused ? 1 : 0);
@@ -54,7 +54,7 @@ it("has room for polynomials with the next kernel if the first one fails their c
 			return check[0] !== "wasm-fma-128" && super.passesCheck(...check);
 		}
 	}
-	const source = sourceOf({ threads: 1, kernels: new Doubtful(["wasm-fma-128", "wasm-128"]) });
+	const source = sourceOf({ threads: 1, kernels: new FirstKernelFails(["wasm-fma-128", "wasm-128"]) });
 	const squarer = await source.fastest(20_011, { pause, slots: 101, coefficients: 64 });
 	expect(squarer).toMatchObject({ kernel: "wasm-128", slots: 101, coefficients: 64 });
 });

@@ -24,8 +24,9 @@ const { interim }: { readonly interim: readonly Row[] } = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
 );
 
-const MOST_WORK = 1e9;
-const rows = interim.filter(({ exponent, iterations }) => exponent * iterations <= MOST_WORK);
+/** Limits exponent * iterations. `npm run verify` checks longer rows. */
+const MAX_WORK = 1e9;
+const rows = interim.filter(({ exponent, iterations }) => exponent * iterations <= MAX_WORK);
 
 test.each(rows)("$type of 2^$exponent - 1 after $iterations: $res64", ({ type, exponent, iterations, res64 }) => {
 	const squarer = createSquarer(exponent);
@@ -39,7 +40,7 @@ test.each(rows)("$type of 2^$exponent - 1 after $iterations: $res64", ({ type, e
 describe("the largest exponent of a length", () => {
 	const shortest = LENGTHS.filter((length) => length <= 1024);
 
-	test.each(shortest)("%i words: a whole Lucas-Lehmer test ends with a round-off of at most 0.4", (length) => {
+	test.each(shortest)("%i words: a whole Lucas-Lehmer test ends with a round-off below 0.4", (length) => {
 		for (const kernel of availableKernels().filter((each) => supportedLength(length, each) === length)) {
 			const exponent = largestExponent(length, kernel);
 			expect(lengthFor(exponent, kernel)).toBe(length);
@@ -95,7 +96,7 @@ test("the self-check uses long rows if the transform has long rows", () => {
 	expect(load.mock.contexts).toMatchObject([{ transformLength: 512 }]);
 });
 
-test("a test uses the shape that tune() has found", async () => {
+test("a test uses the length and kernel that tune() has found", async () => {
 	const exponent = 44_497;
 	const entry = tune(exponent, { msPerCandidate: 1 });
 	expect(JSON.parse(JSON.stringify(entry))).toEqual(entry);

@@ -4,7 +4,7 @@ import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import type { TestRequest } from "../../../src/engine/engine.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
-import { exact } from "../squaring/exact-source.ts";
+import { bigIntSquarers } from "../squaring/bigint-source.ts";
 
 describe("P-1 before a test", () => {
 	const quiet = {
@@ -17,21 +17,21 @@ describe("P-1 before a test", () => {
 	};
 
 	it("comes after trial factoring, once, and never in an interim run", async () => {
-		const asked: string[] = [];
+		const calls: string[] = [];
 		const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
-		factoring.trialFactor = () => Promise.resolve(void asked.push("2kp + 1"));
+		factoring.trialFactor = () => Promise.resolve(void calls.push("2kp + 1"));
 		factoring.chooseBounds = (exponent) =>
-			Promise.resolve(asked.push(`bounds of ${exponent}`) > 2 ? { b1: 100, b2: 200 } : { b1: 300, b2: 2677 });
-		factoring.recordBounds = (_, { b1 }) => Promise.resolve(void asked.push(`tried ${b1}`));
-		const work = { ...quiet, squarers: exact, factoring };
+			Promise.resolve(calls.push(`bounds of ${exponent}`) > 2 ? { b1: 100, b2: 200 } : { b1: 300, b2: 2677 });
+		factoring.recordBounds = (_, { b1 }) => Promise.resolve(void calls.push(`tried ${b1}`));
+		const work = { ...quiet, squarers: bigIntSquarers, factoring };
 		const test = async (request: TestRequest): Promise<unknown> => {
-			const whole = new ExponentTest({ exponent: 67, ...request }, work);
-			return (await whole.findFactor()) ?? whole.test();
+			const exponentTest = new ExponentTest({ exponent: 67, ...request }, work);
+			return (await exponentTest.findFactor()) ?? exponentTest.test();
 		};
 		expect(await test({ factorFirst: true })).toMatchObject({ prime: false, factor: "193707721", b1: 300, b2: 2677 });
 		expect(await test({ factorFirst: true })).toMatchObject({ prime: false, iterations: 65 });
 		expect(await test({ factorFirst: true, iterations: 20 })).toMatchObject({ iterations: 20 });
 		expect(await test({ factorFirst: false })).toMatchObject({ iterations: 65 });
-		expect(asked).toEqual(["2kp + 1", "bounds of 67", "2kp + 1", "bounds of 67", "tried 100"]);
+		expect(calls).toEqual(["2kp + 1", "bounds of 67", "2kp + 1", "bounds of 67", "tried 100"]);
 	});
 });

@@ -4,7 +4,7 @@ import type { OverallProgress, Stage } from "../../../src/engine/engine.ts";
 import { ProgressEstimate } from "../../../src/engine/task/progress-estimate.ts";
 import { setClock } from "../host/clock.ts";
 
-const BEFORE = [
+const FACTORING_STAGES = [
 	["TF", 100],
 	["P-1", 50],
 	["P-1 stage 2", 50],
@@ -12,47 +12,47 @@ const BEFORE = [
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Every stage takes so many times what was expected of it, with a report each second. */
-function play(stages: readonly (readonly [Stage, number])[], expected: typeof stages = [...BEFORE, ["LL", 800]]) {
+/** Runs through the stages, each for the given seconds, with an update each second. Returns the reports and the total time. */
+function simulate(stages: readonly (readonly [Stage, number])[], expected: typeof stages = [...FACTORING_STAGES, ["LL", 800]]) {
 	let now = 0;
 	setClock(() => now);
-	const told: (OverallProgress & { readonly now: number })[] = [];
-	const overall = new ProgressEstimate(5_000_011, expected, (one) => told.push({ ...one, now: now / 1_000 }));
+	const reports: (OverallProgress & { readonly now: number })[] = [];
+	const overall = new ProgressEstimate(5_000_011, expected, (one) => reports.push({ ...one, now: now / 1_000 }));
 	for (const [stage, seconds] of stages) {
 		for (let second = 0; second < seconds; second++) {
 			overall.update(stage, second / seconds);
 			now += 1_000;
 		}
 	}
-	return { told, seconds: now / 1_000 };
+	return { reports, seconds: now / 1_000 };
 }
 
 it("names each stage, goes from 0 to 1 without decreasing, and reports the true time if the expected one was right", () => {
-	const { told, seconds } = play([
+	const { reports, seconds } = simulate([
 		["TF", 100],
 		["P-1", 50],
 		["P-1 stage 2", 50],
 		["LL", 800],
 	]);
-	expect([...new Set(told.map(({ stage }) => stage))]).toEqual(["TF", "P-1", "P-1 stage 2", "LL"]);
-	for (const [place, { done, secondsToGo, now }] of told.entries()) {
-		expect(done).toBeCloseTo(place / 1_000, 9);
+	expect([...new Set(reports.map(({ stage }) => stage))]).toEqual(["TF", "P-1", "P-1 stage 2", "LL"]);
+	for (const [index, { done, secondsToGo, now }] of reports.entries()) {
+		expect(done).toBeCloseTo(index / 1_000, 9);
 		expect(secondsToGo).toBeCloseTo(seconds - now, 3);
 	}
 });
 
 it("follows the measured speed smoothly if each stage takes a different time than expected", () => {
-	const { told, seconds } = play([
+	const { reports, seconds } = simulate([
 		["TF", 250],
 		["P-1", 20],
 		["P-1 stage 2", 90],
 		["LL", 1_200],
 	]);
-	for (const [place, { done, secondsToGo, now }] of told.entries()) {
-		const before = told[place - 1];
+	for (const [index, { done, secondsToGo, now }] of reports.entries()) {
+		const before = reports[index - 1];
 		if (before === undefined) continue;
 		expect(done).toBeGreaterThanOrEqual(before.done);
-		// A second passes between two reports: what is shown changes by little more than that.
+		// From one report to the next, the remaining time changes by only a small share of the total.
 		expect(Math.abs(secondsToGo - before.secondsToGo)).toBeLessThan(0.05 * seconds);
 		// Once a quarter of the test itself is done its speed is known.
 		if (now > 660) expect(Math.abs(secondsToGo - (seconds - now))).toBeLessThan(0.1 * (seconds - now) + 2);
@@ -60,28 +60,28 @@ it("follows the measured speed smoothly if each stage takes a different time tha
 });
 
 it("begins where an earlier process stopped, and counts a prime's second run as work to be done", () => {
-	const { told } = play(
+	const { reports } = simulate(
 		[
 			["LL", 10],
 			["confirmation", 10],
 		],
 		[["LL", 10]],
 	);
-	expect(told[10]).toMatchObject({ stage: "confirmation", done: 0.5 });
-	expect(told.at(-1)?.done).toBeCloseTo(0.95);
+	expect(reports[10]).toMatchObject({ stage: "confirmation", done: 0.5 });
+	expect(reports.at(-1)?.done).toBeCloseTo(0.95);
 	const late: OverallProgress[] = [];
-	const overall = new ProgressEstimate(5_000_011, [...BEFORE, ["PRP", 800]], (one) => late.push(one));
+	const overall = new ProgressEstimate(5_000_011, [...FACTORING_STAGES, ["PRP", 800]], (one) => late.push(one));
 	overall.update("PRP", 0.8);
 	expect(late).toMatchObject([{ exponent: 5_000_011, stage: "PRP", done: 0.84 }]);
 	expect(late[0]?.secondsToGo).toBeCloseTo(160);
 });
 
 it("reports the same share after a restart, and a remaining time based on the speed so far", () => {
-	const told: OverallProgress[] = [];
-	const overall = new ProgressEstimate(5_000_011, [...BEFORE, ["LL", 800]], (one) => told.push(one));
+	const reports: OverallProgress[] = [];
+	const overall = new ProgressEstimate(5_000_011, [...FACTORING_STAGES, ["LL", 800]], (one) => reports.push(one));
 	// Four times as slow as expected, and a quarter is left.
 	overall.resume("LL", 2_400);
 	overall.update("LL", 0.75);
-	expect(told).toMatchObject([{ done: 0.8 }]);
-	expect(told[0]?.secondsToGo).toBeCloseTo(800);
+	expect(reports).toMatchObject([{ done: 0.8 }]);
+	expect(reports[0]?.secondsToGo).toBeCloseTo(800);
 });

@@ -8,7 +8,7 @@ import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 
 const BITS_PER_WORD = 16;
-/** These lengths have every T, odd radices, rows with one stage and more, and shapes with and without column stages. */
+/** These lengths cover every radix of the first stage, odd radices, rows with one stage and more, and shapes with and without column stages. */
 const WORDS = [256, 320, 384, 448, 1152, 1280, 2688];
 
 describe("products of polynomials", () => {
