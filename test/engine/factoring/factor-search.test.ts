@@ -253,28 +253,28 @@ describe("both stages of P-1", () => {
 		{ step: 30, length: 1, powers: 0, slots: 9 },
 		{ step: 30, length: 16, powers: 0, slots: 29 },
 	])("can stop anywhere, with %o", async (sizes) => {
-		const exponent = 89;
-		const [base, first] = [residueBytes(3n ** 40n, exponent), residueBytes(3n ** 40n - 1n, exponent)];
-		const [b2, plan] = [400, { ...sizes, squarings: 1 }];
-		let [covered, start] = [20, first];
-		// Each stage stops as soon as it has made progress, and a new one resumes from its state.
-		while (covered < b2) {
-			const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
-			while (!stage.finished && stage.state().doneUpTo === covered) await (stage.checkDue ? stage.check() : stage.advance(1));
-			const state = stage.state();
-			[covered, start] = [state.doneUpTo ?? 0, state.current.residue];
-		}
-		const power = (by: number): bigint => power3(40n * BigInt(by), (1n << BigInt(exponent)) - 1n);
-		for (const prime of [23, 29, 31, 199, 251, 397]) {
-			const common = gcd(bytesToBigInt(start), gcd(power(prime) - 1n, (1n << BigInt(exponent)) - 1n));
-			expect(common, `${prime}`).toBe(gcd(power(prime) - 1n, (1n << BigInt(exponent)) - 1n));
+		const [b1, b2] = [20, 400];
+		const plan = { ...sizes, squarings: 1 };
+		for (const order of sophieGermainPrimes(b1, b2)) {
+			const exponent = 2 * order;
+			const base = residueBytes(9n, exponent);
+			let [covered, start] = [b1, residueBytes(1n, exponent)];
+			// Each stage stops as soon as it has made progress, and a new one resumes from its state.
+			while (covered < b2) {
+				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
+				while (!stage.finished && stage.state().doneUpTo === covered) await (stage.checkDue ? stage.check() : stage.advance(1));
+				const state = stage.state();
+				[covered, start] = [state.doneUpTo ?? 0, state.current.residue];
+			}
+			const product = bytesToBigInt(start);
+			expect(product, `${order}`).not.toBe(0n);
+			expect(product % BigInt(2 * order + 1), `${order}`).toBe(0n);
 		}
 	});
 
 	it.each([0, 1, 5, 8])("cover each prime in any block of values, with %i powers cached", async (powers) => {
 		const [b1, b2] = [20, 1_500];
-		// Modulo a prime q = 2r + 1 each square has the order r; and q divides 2^2r - 1.
-		const orders = Array.from({ length: b2 }, (_, i) => i + 1).filter((r) => r > b1 && isPrime(r) && isPrime(2 * r + 1));
+		const orders = sophieGermainPrimes(b1, b2);
 		expect(orders.length).toBeGreaterThan(40);
 		for (const order of orders) {
 			const squarer = new BigIntSquarer(2 * order);
@@ -321,6 +321,14 @@ function mustBeFound(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
 	const powers = primePowers((q - 1n) / (2n * BigInt(exponent)));
 	const above = powers.filter(([prime, times]) => prime ** BigInt(times) > BigInt(b1));
 	return above.length === 0 || (above.length === 1 && above[0]![1] === 1 && above[0]![0] <= BigInt(b2));
+}
+
+/**
+ * The primes r with b1 < r <= b2 for which q = 2r + 1 is prime too. Then q divides 2^(2r) - 1, and 9 has the order r modulo q. So a second stage
+ * with the base 9 finds q only if it covers r.
+ */
+function sophieGermainPrimes(b1: number, b2: number): number[] {
+	return Array.from({ length: b2 }, (_, i) => i + 1).filter((r) => r > b1 && isPrime(r) && isPrime(2 * r + 1));
 }
 
 /** P-1 written directly from its definition. Returns the gcd, which is 1 if no factor was found. */

@@ -126,16 +126,22 @@ describe("the pool", () => {
 			},
 		});
 		await expect(stopped).rejects.toBe(reason);
-		const second = new AbortController();
-		const iterations: number[] = [];
-		const onProgress = ({ iteration }: { readonly iteration: number }): void => {
-			iterations.push(iteration);
-			second.abort(reason);
+		/** Starts the test again, and aborts it at its first report. */
+		const firstReport = async (): Promise<TestProgress | undefined> => {
+			const abort = new AbortController();
+			const reports: TestProgress[] = [];
+			const onProgress = (progress: TestProgress): void => {
+				reports.push(progress);
+				abort.abort(reason);
+			};
+			await expect(pool.test(BIG, { factorFirst: false, signal: abort.signal, onProgress })).rejects.toBe(reason);
+			return reports[0];
 		};
-		await expect(pool.test(BIG, { factorFirst: false, signal: second.signal, onProgress })).rejects.toBe(reason);
-		expect(iterations[0]).toBeGreaterThanOrEqual(reached);
+		expect((await firstReport())?.resumedAt).toBeGreaterThanOrEqual(reached);
 		const tests = join(dataDir, "tests");
 		for (const name of await readdir(tests)) await writeFile(join(tests, name), "gone");
+		expect((await firstReport())?.resumedAt).toBe(0);
+		expect(log.join()).toContain("refused");
 		expect(residueOf(await pool.test(BIG, { factorFirst: false, iterations: 50 }))).toBe(hex64(lucasLehmerResidue(BIG, 50)));
 		expect(await pool.test(1279)).toMatchObject({ prime: true });
 	});
@@ -323,9 +329,9 @@ describe("the pool", () => {
 		const { promise: seen, resolve: see } = Promise.withResolvers<number>();
 		const stop = new AbortController();
 		// The start of a process is not throttled, so the measurement begins at its second report.
-		const spent: { readonly cpu: number; readonly at: number }[] = [];
-		const onProgress = ({ msPerIteration }: TestProgress): void => {
-			spent.push({ cpu: pool.cpuSeconds(), at: performance.now() / 1_000 });
+		const spent: { readonly cpu: number; readonly at: number; readonly iteration: number }[] = [];
+		const onProgress = ({ iteration, msPerIteration }: TestProgress): void => {
+			spent.push({ cpu: pool.cpuSeconds(), at: performance.now() / 1_000, iteration });
 			if (spent.length === 5) see(msPerIteration);
 		};
 		const test = pool.test(LONG_RUN.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
@@ -335,7 +341,9 @@ describe("the pool", () => {
 		stop.abort(new Error("seen"));
 		await expect(test).rejects.toThrow("seen");
 		expect(share).toBeLessThan(0.6);
-		expect(ms).toBeGreaterThan(0);
+		// With the pauses, an iteration takes about five times its processor time, or more on a busy machine.
+		const cpuMsPerIteration = (1_000 * (last.cpu - first.cpu)) / (last.iteration - first.iteration);
+		expect(ms).toBeGreaterThan(2 * cpuMsPerIteration);
 	});
 
 	it("never runs anything with no workers", async () => {
