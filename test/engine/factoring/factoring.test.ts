@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
@@ -20,6 +20,10 @@ afterAll(() => rm(dataDir, { recursive: true }));
 describe("the stored progress of P-1", () => {
 	it("keeps its bound when it is interrupted, and is not done twice", async () => {
 		const exponent = 5_000_011;
+		// The bounds depend on the measured speed of trial factoring. A fake clock makes that the same for every instance.
+		let ms = 0;
+		setClock(() => (ms += 5));
+		onTestFinished(() => void vi.restoreAllMocks());
 		const first = new Factoring(factoringOptions());
 		const bounds = await first.chooseBounds(exponent, 500);
 		expect(bounds.b1).toBeGreaterThan(10_000);

@@ -17,6 +17,7 @@ import {
 } from "../../../src/engine/engine.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
+import { PROGRESS_INTERVAL_MS } from "../../../src/engine/sequence/sequence-run.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
 
 const BIG = 132_049;
@@ -199,7 +200,8 @@ describe("the pool", () => {
 		let secondsAlone = 0;
 		const onProgress = ({ iteration, iterations, msPerIteration }: TestProgress): void => {
 			secondsAlone = ((iterations - iteration) * msPerIteration) / 1_000;
-			if (iteration > iterations / 10) stop.abort();
+			// Waits until even the longest test has passed a tenth.
+			if (iteration > Math.max(...exponents) / 10) stop.abort();
 		};
 		const options = {
 			factorFirst: false,
@@ -319,7 +321,7 @@ describe("the pool", () => {
 		open.push(pool);
 		expect(await pool.test(2_203)).toMatchObject({ prime: true });
 		expect(computeProcesses().map((pid) => getPriority(pid))).toEqual([constants.priority.PRIORITY_LOW]);
-		await expect.poll(computeProcesses, { timeout: 20_000 }).toEqual([]);
+		await expect.poll(computeProcesses).toEqual([]);
 		expect(await pool.test(2_281)).toMatchObject({ prime: true });
 		expect(log).toEqual([]);
 	});
@@ -337,7 +339,9 @@ describe("the pool", () => {
 		const test = pool.test(LONG_RUN.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
 		const ms = await seen;
 		const [first, last] = [spent[1]!, spent[4]!];
-		const share = (last.cpu - first.cpu) / (last.at - first.at);
+		// If this process stalls, reports arrive closer together than they were sent.
+		const seconds = Math.max(last.at - first.at, (3 * PROGRESS_INTERVAL_MS) / 1_000);
+		const share = (last.cpu - first.cpu) / seconds;
 		stop.abort(new Error("seen"));
 		await expect(test).rejects.toThrow("seen");
 		expect(share).toBeLessThan(0.6);

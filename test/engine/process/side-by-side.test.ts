@@ -172,7 +172,7 @@ describe("tests side by side", () => {
 	});
 
 	it("agree with published residues when an engine runs them", async () => {
-		const engine = await createEngine({ workers: 2, threads: 1 });
+		const engine = await createEngine({ workers: 2, threads: 1, nice: 0 });
 		const small = rows.filter(({ exponent }) => exponent < 20_000);
 		const results = await Promise.all(small.map(({ exponent }) => engine.test(exponent, { factorFirst: false })));
 		await engine.close();

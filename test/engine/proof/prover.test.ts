@@ -167,7 +167,7 @@ describe("a proof that the engine makes", () => {
 	});
 
 	it("comes with the result of a compute process, which can also verify the file", async () => {
-		const engine = await createEngine({ workers: 1, threads: 1, dataDir });
+		const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir });
 		try {
 			const file = join(dataDir, "proof", "M4423.proof");
 			const result = await engine.test(4_423, { kind: "PRP", factorFirst: false, proof: { power: 3, file } });
