@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { isWorkFolder, workReport } from "../../../src/cli/work/folder-report.ts";
 import { startStatusFile } from "../../../src/cli/work/status-file.ts";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
@@ -69,6 +69,15 @@ describe("the status of a work folder", () => {
 		expect(written()).toMatchObject([expected, expected]);
 		writeStatus(false);
 		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
+	});
+
+	it("says that the work is running if its process belongs to another user, as a service does", () => {
+		const kill = vi.spyOn(process, "kill").mockImplementation(() => {
+			throw Object.assign(new Error("kill EPERM"), { code: "EPERM", syscall: "kill" });
+		});
+		onTestFinished(() => kill.mockRestore());
+		put("gimps-data/status.json", status(2 ** 30));
+		expect(workReport(folder, false)).toContain(": working\nworker 1 M89");
 	});
 
 	it("says that the work is not running if its process was killed", () => {
