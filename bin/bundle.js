@@ -21,7 +21,7 @@ const SPLITTING = {
 	"cli/main.ts": { groups: [{ name: "common", minShareCount: 4 }] },
 	"engine/process/compute-main.ts": true,
 };
-/** Packages that are included in the bundles. Node would need ten milliseconds to find the files of a small package. */
+/** Packages that are included in the bundles, with their dependencies. Node would need ten milliseconds to find the files of a small package. */
 const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(kernels|page|standalone|\.built-(kernels|page|standalone))$/;

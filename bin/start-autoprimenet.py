@@ -3,8 +3,8 @@
 AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its file is not changed. Instead, library functions that it calls are
 monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates.
 
-The script runs until its standard input closes. A line on standard input also ends it, once SECONDS have passed: gimps-node then restarts it to ask
-for work. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too. With SECONDS = 0 lines are ignored.
+The script runs until its standard input closes. A line on standard input also ends it, and gimps-node then restarts it to ask for work. Lines are
+ignored during the first SECONDS, or always if SECONDS is 0. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too.
 
 Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet would repeat a request whose answer it has not recorded. It then
 removes AutoPrimeNet's lock files.

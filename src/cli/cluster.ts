@@ -54,7 +54,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 
 /**
  * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to the nodes that run gimps-node. command: starts
- * a node behind the relay, usually of another program; empty for a cluster without the relay. openClass: lets students add their nodes (see class.ts).
+ * a node of another program (a class passes builtInNodeCommand()); if it is empty, all nodes run gimps-node. openClass: lets students add their nodes.
  */
 export async function runCluster(
 	config: ClusterConfig,

@@ -99,7 +99,7 @@ function testSentence(result: TestResult): string {
 
 /** Throws UsageError if the text is not a prime number of at least 3. */
 function parseExponent(text: string): number {
-	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be given in digits, as in 11213, not "${text}"`);
+	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
 	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; the tests begin at the exponent 3");
 	if (!limits.isPrime(exponent)) throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: give a prime exponent`);

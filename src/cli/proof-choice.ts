@@ -16,7 +16,7 @@ export const PROOF_OPTIONS = optionGroup("Proof:", {
 		help: "power of the proof: each step halves the time of a check and doubles the disk space; 0: no proof; default: depends on the exponent",
 		read: integer(0, powers.MAX_PROOF_POWER),
 	},
-	"proof-disk": { help: "maximum disk space to use during the test, in GiB", fallback: "10", read: gib },
+	"proof-disk": { help: "maximum disk space for making one proof, in GiB", fallback: "10", read: gib },
 });
 
 interface ProofRequest {

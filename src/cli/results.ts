@@ -1,5 +1,5 @@
 // The command results: prints the results in a node's database as GIMPS JSON lines. It can be used while the node is running.
-// Results are stored in batches, each signed with the key of the node that published it. By default only those of its own key and of trusted keys are printed.
+// Results are stored in batches, each signed with the key of the node that published it. By default a batch is printed only if its key is our own or trusted.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	mine: flagOption("print only the results of this node"),
 });
 
-/** Printed if there are no results, since these exponents are never in the database. */
+/** Printed if there are no results, since a node publishes none for these exponents. */
 const NOT_STORED = `exponents below ${MIN_SHARED_EXPONENT}, and those with a very small factor, are not stored`;
 
 export const resultsCommand = defineCommand(RESULTS_OPTIONS, {

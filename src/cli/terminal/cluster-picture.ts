@@ -117,7 +117,7 @@ function markOf(find: Find, node: number, paint: Paint): string {
 	return find.hops.some(({ to, received }) => to === node && received !== null) ? "◐" : paint.dim("○");
 }
 
-/** Says how many of the running nodes, apart from its finder, have confirmed the prime. A node that knows a larger prime no longer tests a smaller one. */
+/** Says how many of the running nodes, apart from its finder, have confirmed the prime. A node that knows a larger prime may skip a smaller one. */
 function describeAgreement(find: Find, members: readonly Member[]): string {
 	const others = members.filter(({ id, pid }) => id !== find.finder && pid !== null);
 	if (others.length === 0) return "";
