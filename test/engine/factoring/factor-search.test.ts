@@ -254,18 +254,22 @@ describe("both stages of P-1", () => {
 		{ step: 30, length: 16, powers: 0, slots: 29 },
 	])("can stop anywhere, with %o", async (sizes) => {
 		const [b1, b2] = [20, 400];
-		const plan = { ...sizes, squarings: 1 };
+		// If the estimated cost were below the real one, a single advance(1) could run to the end.
+		const plan = { ...sizes, squarings: 1e6 };
 		for (const order of sophieGermainPrimes(b1, b2)) {
 			const exponent = 2 * order;
 			const base = residueBytes(9n, exponent);
 			let [covered, start] = [b1, residueBytes(1n, exponent)];
+			let stages = 0;
 			// Each stage stops as soon as it has made progress, and a new one resumes from its state.
 			while (covered < b2) {
 				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
 				while (!stage.finished && stage.state().doneUpTo === covered) await (stage.checkDue ? stage.check() : stage.advance(1));
 				const state = stage.state();
 				[covered, start] = [state.doneUpTo ?? 0, state.current.residue];
+				stages++;
 			}
+			expect(stages).toBeGreaterThan(10);
 			const product = bytesToBigInt(start);
 			expect(product, `${order}`).not.toBe(0n);
 			expect(product % BigInt(2 * order + 1), `${order}`).toBe(0n);

@@ -1,4 +1,4 @@
-// The engine's proofs, from the first stored residue to the file, checked by the reference verifier (plain-proof.ts), also after stops and damage.
+// The engine's proofs, from the first stored residue to the file, checked by the reference verifier, also after stops and damage.
 import { cpSync, existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
