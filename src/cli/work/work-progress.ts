@@ -59,7 +59,11 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			latestByWorker.set(worker, progress);
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
-		latest: (worker: number): FactorProgress | undefined => latestByWorker.get(worker),
+		/** The progress of the worker's current assignment. An earlier one that ended without a result may have left its progress behind. */
+		latest: (worker: number): FactorProgress | undefined => {
+			const progress = latestByWorker.get(worker);
+			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
+		},
 		log: (message: string): void => {
 			clearAll();
 			stream.write(`${message}\n`);

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { isWorkFolder, workReport } from "../../../src/cli/work/folder-report.ts";
 import { startStatusFile } from "../../../src/cli/work/status-file.ts";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
+import { type Assignment, parseLine } from "../../../src/gimps/assignment.ts";
 
 describe("the status of a work folder", () => {
 	let folder = "";
@@ -52,6 +53,11 @@ describe("the status of a work folder", () => {
 
 	it("is written with the progress of each worker, and once more at the end", () => {
 		const progress = workProgress({ workers: 2, stream: { write: () => true } });
+		const running = new Map([[1, { assignment: parseLine("PRP=1,2,89,-1") as Assignment, number: 1 }]]);
+		progress.track(
+			() => ({ started: 1, running, waiting: [] }),
+			() => 100,
+		);
 		const test = { exponent: 89, kind: "PRP", iteration: 22, iterations: 88, msPerIteration: 500, resumedAt: 11 } as const;
 		progress.show(1, { ...test, roundOff: 0.1, transformLength: 64, errors: 0 });
 		const files = ["own.json", "asked.json"].map((name) => join(folder, name));

@@ -107,6 +107,21 @@ describe("the progress of the workers", () => {
 		expect(progress.secondsToGo()).toBe(expected);
 	});
 
+	it("has no latest progress for a line that has ended without a result", () => {
+		const progress = workProgress({ workers: 1, stream: { write: () => true }, now: () => 0 });
+		const running = new Map([[1, { assignment: parseAssignment("Test=86243"), number: 1 }]]);
+		progress.track(
+			() => ({ started: 1, running, waiting: [] }),
+			() => 100,
+		);
+		progress.show(1, LL);
+		expect(progress.latest(1)).toEqual(LL);
+		running.clear();
+		expect(progress.latest(1)).toBeUndefined();
+		running.set(1, { assignment: parseAssignment("Test=110503"), number: 2 });
+		expect(progress.latest(1)).toBeUndefined();
+	});
+
 	it("has no position if there is only one line", () => {
 		const written: string[] = [];
 		const stream = { isTTY: true, columns: 200, write: (text: string) => written.push(text) };
