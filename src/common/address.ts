@@ -83,7 +83,7 @@ export function reachOf(host: string): Reach {
 	return isPrivate ? "private" : "public";
 }
 
-/** Whether a peer at this distance may direct this node to the host. A peer on the internet, for example, cannot make it connect to private addresses. */
+/** Whether a peer with this Reach may make this node dial the host. A peer on the internet, for example, cannot make it connect to private addresses. */
 export function isAllowedFrom(peer: Reach, host: string): boolean {
 	return !isForbidden(host) && NEAREST_FIRST.indexOf(reachOf(host)) >= NEAREST_FIRST.indexOf(peer);
 }
@@ -97,7 +97,7 @@ export function isName(host: string): boolean {
 	return !isIpv6(host) && !/^\d+\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/** What limits count as one machine: the host, or for IPv6 (unless unique-local or link-local) its /64, since one customer can use a whole /64. */
+/** The unit to which limits per machine apply: the host, or for IPv6 (unless unique-local or link-local) its /64, since one customer can use a whole /64. */
 export function sourceOf(host: string): string {
 	if (!isIpv6(host) || PRIVATE_IPV6.test(host) || isLinkLocal(host)) return host;
 	const unscoped = host.split("%", 1)[0]!;

@@ -22,6 +22,6 @@ export const HOST_PENALTIES = {
 /** The violations of a key: false statements that it signed. The key is never trusted again. The peer that forwarded the statement is not penalised. */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.
-	| "false-residue" // The result of a test contradicts a factor, or a result that this node has computed or checked and that is confirmed.
+	| "false-residue" // The result of a test contradicts a factor, or a result that this node has confirmed itself.
 	| "false-proof" // The proof file that the key published for a test does not confirm its result.
 	| "two-histories"; // The key signed two different batches of results with the same number.

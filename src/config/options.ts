@@ -33,7 +33,7 @@ const visitors = { help: "port of a page that lets browsers on your network join
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
-/** The options of both commands. A cluster passes them on to its gimps-node processes, with a few exceptions such as --config and --workers. */
+/** The options of both commands. A cluster passes them on to its gimps-node processes, except for --config, and may adjust some, such as --workers. */
 export const SHARED_OPTIONS = {
 	workers: { help: "compute processes; all: one per core; 0: the node does not search", fallback: "1", read: parse.workerCount(0) },
 	threads: { help: "threads for each test", fallback: "1", read: parse.integer(1, Math.max(availableParallelism(), 64)) },

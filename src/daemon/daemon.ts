@@ -98,7 +98,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	sampleSpeed();
 	timers.push(setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(), setInterval(() => maintain(node), MAINTENANCE_INTERVAL_MS).unref());
 	return {
-		/** Resolves when all exponents up to --to are resolved. A shared search then waits up to a minute for its peers (search/shared/termination.ts). */
+		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.shared?.journals.isKeyUnusable === true, 0),

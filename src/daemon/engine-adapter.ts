@@ -1,7 +1,7 @@
 // Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results back to the core. There are two kinds:
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled test is never answered.
 // - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It should not wait behind other, long tests of the search.
-// A test may first look for a factor. Without one, it squares a number about `exponent` times; the final value (the residue) shows whether it is a prime.
+// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times; the final value (the residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
 import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgress, TestResult, TriedElsewhere } from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
@@ -145,7 +145,7 @@ export class EngineAdapter {
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
 		const queuedSeconds = [...this.#searchTests.keys()].reduce((sum, queued) => sum + searchEngine.estimateSeconds(queued), 0);
-		// An idle search engine might not save anything, because its processes may have exited.
+		// An idle search engine is not used, because its processes may have exited.
 		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);

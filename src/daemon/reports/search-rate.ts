@@ -14,7 +14,7 @@ const OWN_WINDOW_MS = 60_000;
 const MAX_OTHERS_WINDOW_MS = 300_000;
 /** The window starts at the oldest batch that is still counted, but it is never shorter than this. */
 const MIN_OTHERS_WINDOW_MS = 60_000;
-/** Enough for one batch a second from about thirty nodes. In a larger network the estimate is too low. */
+/** Enough for one batch a second from about thirty nodes. Beyond it, the older half of the batches is dropped. */
 const MAX_BATCHES = 10_000;
 
 export class SearchRate {

@@ -1,5 +1,5 @@
 // Stand-ins for the engine's Node-specific modules, which src/web/vite.config.ts swaps in when it bundles the engine for browsers. The engine then
-// runs in one thread and uses WebAssembly without shared memory, which browsers allow only on cross-origin isolated pages (HTTPS or localhost).
+// runs in one thread and without shared memory, because browsers allow shared memory only on cross-origin isolated pages (HTTPS or localhost).
 
 /** The end of the import of "memory" in WebAssembly's binary format: its name and kind. The next byte has the flags of its limits. */
 const MEMORY_IMPORT = [...new TextEncoder().encode("memory"), 0x02];
