@@ -15,9 +15,9 @@ describe("gimps-node dashboard", () => {
 	});
 	afterEach(() => http.close());
 
-	test("shows the given nodes, and ends in order", async () => {
+	test("shows the given nodes, and exits cleanly on SIGTERM", async () => {
 		const dashboard = new DaemonProcess(["dashboard", "--nodes", http.url, "--http", "0"]);
-		const url = await until("it tells its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
+		const url = await until("it prints its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
 		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(fake.state());
 		expect(await dashboard.end("SIGTERM")).toEqual({ code: 0, signal: null });
 		expect(dashboard.stdout).toBe("");
@@ -29,7 +29,7 @@ describe("gimps-node dashboard", () => {
 			env: proxy,
 			program: [process.execPath, `${ROOT}bin/gimps-node.js`],
 		});
-		const url = await until("it tells its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
+		const url = await until("it prints its address", () => /^dashboard: (\S+)$/m.exec(dashboard.stderr)?.[1]);
 		expect(await (await fetch(`${url}/5001/state`)).json()).toEqual(fake.state());
 		await dashboard.end("SIGTERM");
 	});

@@ -2,7 +2,7 @@
 import type { ClusterControl, ClusterState } from "../../src/http/contract.ts";
 
 export class FakeCluster implements ClusterControl {
-	readonly told: string[] = [];
+	readonly commands: string[] = [];
 	#state: ClusterState;
 	readonly #listeners = new Set<() => void>();
 
@@ -31,56 +31,56 @@ export class FakeCluster implements ClusterControl {
 	}
 
 	delay(ms: number): void {
-		this.told.push(`delay ${ms}`);
+		this.commands.push(`delay ${ms}`);
 		this.set({ delay_ms: ms });
 	}
 
 	pause(): void {
-		this.told.push("pause");
+		this.commands.push("pause");
 		this.set({ is_paused: true, under_way: 0 });
 	}
 
 	resume(): void {
-		this.told.push("resume");
+		this.commands.push("resume");
 		this.set({ is_paused: false, under_way: null });
 	}
 
 	step(): void {
-		this.told.push("step");
+		this.commands.push("step");
 	}
 
 	kill(node: number): boolean {
-		this.told.push(`kill ${node}`);
-		this.#put(node, null);
+		this.commands.push(`kill ${node}`);
+		this.#setPid(node, null);
 		return true;
 	}
 
 	start(node: number): boolean {
-		this.told.push(`start ${node}`);
-		this.#put(node, node);
+		this.commands.push(`start ${node}`);
+		this.#setPid(node, node);
 		return true;
 	}
 
 	add(): boolean {
-		this.told.push("add");
+		this.commands.push("add");
 		return true;
 	}
 
 	cut(one: number, other: number): boolean {
-		this.told.push(`cut ${one} ${other}`);
+		this.commands.push(`cut ${one} ${other}`);
 		this.set({ cut: [...this.#state.cut, [one, other]] });
 		return true;
 	}
 
 	mend(one: number, other: number): boolean {
-		this.told.push(`mend ${one} ${other}`);
-		const left = this.#state.cut.filter((pair) => pair.join() !== `${one},${other}`);
-		const wasCut = left.length < this.#state.cut.length;
-		this.set({ cut: left });
+		this.commands.push(`mend ${one} ${other}`);
+		const remaining = this.#state.cut.filter((pair) => pair.join() !== `${one},${other}`);
+		const wasCut = remaining.length < this.#state.cut.length;
+		this.set({ cut: remaining });
 		return wasCut;
 	}
 
-	#put(node: number, pid: number | null): void {
+	#setPid(node: number, pid: number | null): void {
 		this.set({
 			nodes: this.#state.nodes.map((member) =>
 				member.id === node ? { ...member, pid, ended_at: pid === null ? Date.now() / 1_000 : null } : member,

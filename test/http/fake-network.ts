@@ -2,9 +2,9 @@
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { initialPeers } from "../../src/lab/programs/topology.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { IDLE, linkTo, pingEntry, FakeNode } from "./fake-node.ts";
+import { IDLE, linkTo, FakeNode } from "./fake-node.ts";
 
-export const NAMES = [
+const NAMES = [
 	"Cole",
 	"Robinson",
 	"Riesel",
@@ -28,15 +28,15 @@ const EXPONENTS = [
 
 export interface FakeNetwork {
 	readonly fakes: readonly FakeNode[];
-	readonly https: readonly Dashboard[];
-	readonly lab: FakeCluster;
-	readonly cluster: Dashboard;
+	readonly nodeServers: readonly Dashboard[];
+	readonly cluster: FakeCluster;
+	readonly dashboard: Dashboard;
 	/** Adds a prime that all nodes receive within milliseconds and confirm within seconds. at: Unix seconds, also in the past. */
 	find(exponent: number, finder: number, at?: number): void;
 	close(): Promise<void>;
 }
 
-/** Creates a network that has found this many primes, the last one some seconds ago. links: the approximate number for each node; default: a full mesh. */
+/** Creates a network that has already found `finds` primes, the last one 20 s ago. Each node has about `links` links; the default is a full mesh. */
 export async function startFakeNetwork(options: {
 	readonly nodes: number;
 	readonly finds?: number;
@@ -46,13 +46,13 @@ export async function startFakeNetwork(options: {
 	const ids = Array.from({ length: options.nodes }, (_, index) => 5001 + index);
 	const now = Date.now() / 1_000;
 	const fakes = ids.map((id, index) => new FakeNode(id, { name: NAMES[index] ?? `node ${id}`, started: now - 900 }));
-	const https = await Promise.all(fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })));
-	const lab = new FakeCluster(ids);
-	const peers = linked(ids, options.links ?? null);
+	const nodeServers = await Promise.all(fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })));
+	const cluster = new FakeCluster(ids);
+	const peers = peersByNode(ids, options.links ?? null);
 	const network = {
 		fakes,
 		peers,
-		isCut: (one: number, other: number) => lab.state().cut.some((pair) => pair.includes(one) && pair.includes(other)),
+		isCut: (one: number, other: number) => cluster.state().cut.some((pair) => pair.includes(one) && pair.includes(other)),
 	};
 	const find = (exponent: number, finder: number, at = Date.now() / 1_000) =>
 		spread(network, { exponent, finder, at, msg_id: exponent, ttl: 2 });
@@ -64,32 +64,32 @@ export async function startFakeNetwork(options: {
 		find(exponent, ids[(index * 7 + 1) % ids.length]!, now - 20 - (count - 1 - index) ** 2);
 	}
 	for (const [index, fake] of fakes.entries()) fake.set(stateOf(index, peers.get(ids[index]!)!, now));
-	const cluster = await startClusterHttp({
+	const dashboard = await startClusterHttp({
 		host: "127.0.0.1",
 		port: options.port ?? 0,
-		nodes: https.map(({ url }, index) => ({ url, port: ids[index]! })),
-		cluster: lab,
+		nodes: nodeServers.map(({ url }, index) => ({ url, port: ids[index]! })),
+		cluster,
 	});
 	return {
 		fakes,
-		https,
-		lab,
+		nodeServers,
 		cluster,
+		dashboard,
 		find,
 		close: async () => {
-			await Promise.all([cluster.close(), ...https.map((http) => http.close())]);
+			await Promise.all([dashboard.close(), ...nodeServers.map((http) => http.close())]);
 		},
 	};
 }
 
-/** The links of each node. */
-function linked(ids: readonly number[], links: number | null): ReadonlyMap<number, readonly number[]> {
+/** Returns the peers of each node. */
+function peersByNode(ids: readonly number[], links: number | null): ReadonlyMap<number, readonly number[]> {
 	if (links === null) return new Map(ids.map((id) => [id, ids.filter((other) => other !== id)]));
 	const peers = new Map(ids.map((id) => [id, [] as number[]]));
 	for (const [index, id] of ids.entries())
-		for (const given of initialPeers(index, ids.length, links)) {
-			peers.get(id)!.push(ids[given]!);
-			peers.get(ids[given]!)!.push(id);
+		for (const peerIndex of initialPeers(index, ids.length, links)) {
+			peers.get(id)!.push(ids[peerIndex]!);
+			peers.get(ids[peerIndex]!)!.push(id);
 		}
 	return peers;
 }
@@ -109,11 +109,11 @@ interface Announcement {
 }
 
 /** Each node forwards the first copy to all its peers except the sender and the originator, until the ttl is 0. */
-function spread({ fakes, peers, isCut }: Topology, { exponent, finder, at, msg_id, ttl: first }: Announcement): void {
+function spread({ fakes, peers, isCut }: Topology, { exponent, finder, at, msg_id, ttl: initialTtl }: Announcement): void {
 	const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent };
 	const byId = new Map(fakes.map((fake) => [fake.current.id, fake]));
-	const heard = new Set([finder]);
-	const agree = (node: number, timestamp: number) => {
+	const informed = new Set([finder]);
+	const accept = (node: number, timestamp: number) => {
 		if (exponent === 2) return;
 		const fake = byId.get(node)!;
 		const { discoveries, confirmations } = fake.current;
@@ -124,40 +124,40 @@ function spread({ fakes, peers, isCut }: Topology, { exponent, finder, at, msg_i
 			biggest_prime_sender: finder,
 		});
 	};
-	agree(finder, at);
-	const links: { from: number; to: number; ttl: number; sent: number; came: number }[] = [];
-	const tell = (from: number, source: number, ttl: number, sent: number) => {
+	accept(finder, at);
+	const inTransit: { from: number; to: number; ttl: number; sent: number; arrived: number }[] = [];
+	const forward = (from: number, source: number, ttl: number, sent: number) => {
 		for (const to of peers.get(from)!) {
 			if (to === from || to === source || to === finder) continue;
-			const way = 0.004 + 0.02 * chance(from * 31 + to * 17 + exponent);
-			links.push({ from, to, ttl, sent, came: sent + way });
+			const latency = 0.004 + 0.02 * pseudoRandom(from * 31 + to * 17 + exponent);
+			inTransit.push({ from, to, ttl, sent, arrived: sent + latency });
 		}
 	};
-	tell(finder, finder, first, at + 0.006);
-	while (links.length > 0) {
-		links.sort((one, other) => one.came - other.came);
-		const { from, to, ttl, sent, came } = links.shift()!;
+	forward(finder, finder, initialTtl, at + 0.006);
+	while (inTransit.length > 0) {
+		inTransit.sort((a, b) => a.arrived - b.arrived);
+		const { from, to, ttl, sent, arrived } = inTransit.shift()!;
 		byId.get(from)!.log({ ...message, msg_forwarder: from, ttl, timestamp: sent, peer: to });
 		if (isCut(from, to) || !byId.get(to)!.current.awake) continue;
-		const isNews = !heard.has(to);
-		heard.add(to);
+		const isFirstCopy = !informed.has(to);
+		informed.add(to);
 		byId.get(to)!.log({
 			...message,
 			msg_forwarder: from,
 			ttl,
-			timestamp: came,
+			timestamp: arrived,
 			peer: from,
 			received: true,
-			...(isNews ? {} : { duplicate: true as const }),
+			...(isFirstCopy ? {} : { duplicate: true as const }),
 		});
-		if (!isNews) continue;
-		agree(to, came + 0.8 + 3 * chance(to + exponent));
-		if (ttl > 0) tell(to, from, ttl - 1, came + 0.001);
+		if (!isFirstCopy) continue;
+		accept(to, arrived + 0.8 + 3 * pseudoRandom(to + exponent));
+		if (ttl > 0) forward(to, from, ttl - 1, arrived + 0.001);
 	}
 }
 
-/** Returns pseudo-random numbers from 0 to 1, the same in every run. */
-function chance(seed: number): number {
+/** Returns a pseudo-random number from 0 to 1, the same in every run. */
+function pseudoRandom(seed: number): number {
 	const value = Math.sin(seed * 12.9898) * 43_758.5453;
 	return value - Math.floor(value);
 }
@@ -190,23 +190,4 @@ function stateOf(index: number, others: readonly number[], now: number) {
 			tests_done: 1_000 + index,
 		},
 	};
-}
-
-/** Adds this number of log entries per second to each node, until the returned function is called. */
-export function chatter({ fakes }: FakeNetwork, entriesPerSecond: number): () => void {
-	let count = 0;
-	let saidAt = 0;
-	const timer = setInterval(() => {
-		const now = Date.now() / 1_000;
-		for (const fake of fakes) {
-			const peers = Object.keys(fake.current.peers).map(Number);
-			for (let entry = 0; entry < entriesPerSecond / 20; entry++) {
-				count += 1;
-				fake.log(pingEntry(count, peers[count % peers.length]!, fake.current.id, count % 2 === 0));
-			}
-			if (now - saidAt > 1) fake.set({ peers: Object.fromEntries(peers.map((peer) => [peer, now])) });
-		}
-		if (now - saidAt > 1) saidAt = now;
-	}, 50);
-	return () => clearInterval(timer);
 }

@@ -15,14 +15,15 @@ import {
 import { parseLike } from "../../src/http/schema.ts";
 import { MessageLog } from "../../src/daemon/reports/message-log.ts";
 
-export const LOG_ENTRIES_MAX = 200;
+const MAX_LOG_ENTRIES = 200;
 
 /** A search that has not begun. */
 export const IDLE: SearchState = { ...NO_SEARCH, workers: 1, above: 2, mode: "shared", frontier: 3 };
 
 export class FakeNode implements NodeView, NodeControl {
 	current: NodeState;
-	readonly pressed: string[] = [];
+	/** The commands that the node has received. */
+	readonly commands: string[] = [];
 	counts: NodeCounters = {
 		messages_received: { PING: 3, PRIME: 2 },
 		messages_sent: { PONG: 3 },
@@ -87,7 +88,7 @@ export class FakeNode implements NodeView, NodeControl {
 	log(entry: LogEntry): void {
 		this.#log.push(entry);
 		if (typeof entry === "object" && entry !== null) this.#messageLog.add(entry);
-		if (this.#log.length > LOG_ENTRIES_MAX) this.#log.shift();
+		if (this.#log.length > MAX_LOG_ENTRIES) this.#log.shift();
 		for (const listener of this.#listeners) listener(entry);
 	}
 
@@ -117,12 +118,12 @@ export class FakeNode implements NodeView, NodeControl {
 	}
 
 	sleep(): void {
-		this.pressed.push("sleep");
+		this.commands.push("sleep");
 		this.set({ awake: false });
 	}
 
 	wakeUp(): void {
-		this.pressed.push("wake_up");
+		this.commands.push("wake_up");
 		this.set({ awake: true });
 	}
 
@@ -130,7 +131,7 @@ export class FakeNode implements NodeView, NodeControl {
 	onRumour: (msg_id: number, hops: number) => void = () => {};
 
 	rumour(hops: number | null): number | null {
-		this.pressed.push(`rumour ${hops}`);
+		this.commands.push(`rumour ${hops}`);
 		if (!this.current.awake) return null;
 		this.set({ msg_id: this.current.msg_id + 1 });
 		const { msg_id } = this.current;
@@ -140,7 +141,7 @@ export class FakeNode implements NodeView, NodeControl {
 	}
 
 	reset(): void {
-		this.pressed.push("reset");
+		this.commands.push("reset");
 		this.current = { ...this.#initial, msg_id: this.current.msg_id };
 	}
 }
@@ -160,7 +161,7 @@ export function pingEntry(id: number, from: number, to: number, received = true)
 }
 
 /** A peer from which a message has just arrived. */
-export function met(peer: number | null, fields: Partial<Acquaintance> = {}): Acquaintance {
+export function acquaintance(peer: number | null, fields: Partial<Acquaintance> = {}): Acquaintance {
 	return { peer, heard: Date.now() / 1_000, evicted: null, messages_received: 7, messages_sent: 9, faults: [], ...fields };
 }
 

@@ -4,27 +4,28 @@ import { MessageLog } from "../../src/daemon/reports/message-log.ts";
 import type { MessageEntry } from "../../src/http/contract.ts";
 import { type Find, Finds, readFind, readSeenFind } from "../../src/http/finds.ts";
 
-/** A copy of the PRIME message for 2^521 - 1, which node 1 found at 100 s. `sent` and `came` are the times that its sender and its receiver log. */
+/** A copy of the PRIME message for 2^521 - 1, which node 1 found at 100 s. `sent` and `arrived` are the times that its sender and its receiver log. */
 interface Copy {
 	readonly from: number;
 	readonly to: number;
 	readonly ttl: number;
 	readonly sent: number;
-	readonly came: number;
-	readonly old?: true;
+	readonly arrived: number;
+	readonly isDuplicate?: true;
 }
 
 const COPIES: readonly Copy[] = [
-	{ from: 1, to: 2, ttl: 2, sent: 100.002, came: 100.01 },
-	{ from: 1, to: 3, ttl: 2, sent: 100.002, came: 100.02 },
-	{ from: 2, to: 3, ttl: 1, sent: 100.011, came: 100.021, old: true },
-	{ from: 2, to: 4, ttl: 1, sent: 100.011, came: 100.03 },
-	{ from: 3, to: 2, ttl: 1, sent: 100.022, came: 100.05, old: true },
-	{ from: 4, to: 3, ttl: 0, sent: 100.031, came: 100.06, old: true },
+	{ from: 1, to: 2, ttl: 2, sent: 100.002, arrived: 100.01 },
+	{ from: 1, to: 3, ttl: 2, sent: 100.002, arrived: 100.02 },
+	{ from: 2, to: 3, ttl: 1, sent: 100.011, arrived: 100.021, isDuplicate: true },
+	{ from: 2, to: 4, ttl: 1, sent: 100.011, arrived: 100.03 },
+	{ from: 3, to: 2, ttl: 1, sent: 100.022, arrived: 100.05, isDuplicate: true },
+	{ from: 4, to: 3, ttl: 0, sent: 100.031, arrived: 100.06, isDuplicate: true },
 ];
+/** When each node accepted the prime. */
 const AGREED: Readonly<Record<number, number>> = { 1: 100, 2: 101, 3: 102.5, 4: 100.04 };
 
-function entry({ from, to, ttl, sent, came, old }: Copy, isReceived: boolean, originator = 1): MessageEntry {
+function entry({ from, to, ttl, sent, arrived, isDuplicate }: Copy, isReceived: boolean, originator = 1): MessageEntry {
 	return {
 		msg_type: "PRIME",
 		msg_id: 7,
@@ -32,10 +33,10 @@ function entry({ from, to, ttl, sent, came, old }: Copy, isReceived: boolean, or
 		msg_originator: originator,
 		ttl,
 		data: 521,
-		timestamp: isReceived ? came : sent,
+		timestamp: isReceived ? arrived : sent,
 		peer: isReceived ? from : to,
 		...(isReceived ? { received: true } : {}),
-		...(isReceived && old === true ? { duplicate: true } : {}),
+		...(isReceived && isDuplicate === true ? { duplicate: true } : {}),
 	};
 }
 
@@ -52,7 +53,8 @@ function seenBy(node: number, copies: readonly Copy[] = COPIES) {
 	return messageLog.finds(0).finds;
 }
 
-function put(nodes: readonly number[], copies: readonly Copy[] = COPIES): Find {
+/** Merges the reports of these nodes, in this order. */
+function merged(nodes: readonly number[], copies: readonly Copy[] = COPIES): Find {
 	const finds = new Finds();
 	for (const node of nodes) for (const seen of seenBy(node, copies)) finds.add(node, seen);
 	return finds.get(521)!;
@@ -83,18 +85,25 @@ describe("the records of a node", () => {
 });
 
 describe("the merged record of a prime", () => {
-	test("does not depend on the order in which the nodes report, and how often", () => {
-		const all = put([1, 2, 3, 4]);
-		expect(put([4, 3, 2, 1, 1, 4])).toEqual(all);
+	test("does not depend on the order in which the nodes report, or on how often they do", () => {
+		const all = merged([1, 2, 3, 4]);
+		expect(merged([4, 3, 2, 1, 1, 4])).toEqual(all);
 		expect(all).toMatchObject({ exponent: 521, finder: 1, msg_id: 7, found: 100, agreed: AGREED, tested: [1, 2, 3, 4] });
 		expect(all.hops).toEqual(
-			COPIES.map(({ from, to, ttl, sent, came, old }) => ({ from, to, ttl, sent, received: came, news: old !== true })),
+			COPIES.map(({ from, to, ttl, sent, arrived, isDuplicate }) => ({
+				from,
+				to,
+				ttl,
+				sent,
+				received: arrived,
+				news: isDuplicate !== true,
+			})),
 		);
 	});
 
 	test("lacks only some times if a node does not report", () => {
-		expect(put([1, 3, 4]).hops.find(({ from, to }) => from === 1 && to === 2)).toMatchObject({ sent: 100.002, received: null });
-		expect(put([2, 3, 4]).found).toBe(100.01);
+		expect(merged([1, 3, 4]).hops.find(({ from, to }) => from === 1 && to === 2)).toMatchObject({ sent: 100.002, received: null });
+		expect(merged([2, 3, 4]).found).toBe(100.01);
 	});
 
 	test("distinguishes nodes that tested it from those that found it in the list of known primes", () => {
@@ -111,8 +120,8 @@ describe("the merged record of a prime", () => {
 	});
 
 	test("contains only the broadcast, not the copies that new links start with", () => {
-		const later = { from: 2, to: 5, ttl: 0, sent: 160, came: 160.1 };
-		expect(put([1, 2, 3, 4, 5], [...COPIES, later]).hops).toHaveLength(COPIES.length);
+		const later = { from: 2, to: 5, ttl: 0, sent: 160, arrived: 160.1 };
+		expect(merged([1, 2, 3, 4, 5], [...COPIES, later]).hops).toHaveLength(COPIES.length);
 	});
 
 	test("names the finder that most nodes name, and shows the announcement of that node", () => {
@@ -123,7 +132,7 @@ describe("the merged record of a prime", () => {
 			finder: 4,
 			agreed: 100.04,
 			tested: false,
-			messages: [entry({ from: 4, to: 1, ttl: 2, sent: 100, came: 100 }, false, 4)],
+			messages: [entry({ from: 4, to: 1, ttl: 2, sent: 100, arrived: 100 }, false, 4)],
 		});
 		expect(finds.get(521)).toMatchObject({ finder: 1, hops: { length: COPIES.length } });
 	});
@@ -137,13 +146,13 @@ describe("the merged record of a prime", () => {
 		expect(finds.list().map(({ exponent }) => exponent)).toEqual(Array.from({ length: 50 }, (_, index) => 150 + index));
 	});
 
-	test("can be restored from a file, and takes later reports", () => {
-		const before = put([1, 2, 3]);
+	test("can be restored from a file, and accepts later reports", () => {
+		const before = merged([1, 2, 3]);
 		const finds = new Finds();
 		finds.restore(readFind(JSON.parse(JSON.stringify(before)))!);
 		expect(finds.list()).toEqual([before]);
 		for (const seen of seenBy(4)) finds.add(4, seen);
-		expect(finds.get(521)).toEqual(put([1, 2, 3, 4]));
+		expect(finds.get(521)).toEqual(merged([1, 2, 3, 4]));
 	});
 
 	test.each([null, 5, "x", [], {}, { exponent: 3 }, { exponent: "3", finder: 1, found: 1 }])("cannot be read from %j", (raw) => {
@@ -154,7 +163,7 @@ describe("the merged record of a prime", () => {
 
 describe("a test broadcast", () => {
 	const copies = COPIES.map((copy) => ({ ...copy }));
-	const told = (copy: Copy, isReceived: boolean) => ({ ...entry(copy, isReceived), data: 2 });
+	const broadcastEntry = (copy: Copy, isReceived: boolean) => ({ ...entry(copy, isReceived), data: 2 });
 	const dashboard = (nodes: readonly MessageLog[]) => {
 		const finds = new Finds();
 		for (const [index, log] of nodes.entries()) for (const seen of log.finds(0).rumours ?? []) finds.add(index + 1, seen);
@@ -165,8 +174,8 @@ describe("a test broadcast", () => {
 			const log = new MessageLog();
 			if (node === 1 && isStarted) log.startedRumour(7);
 			for (const copy of all) {
-				if (copy.from === node) log.add(told(copy, false));
-				if (copy.to === node) log.add(told(copy, true));
+				if (copy.from === node) log.add(broadcastEntry(copy, false));
+				if (copy.to === node) log.add(broadcastEntry(copy, true));
 			}
 			return log;
 		});

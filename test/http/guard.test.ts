@@ -2,24 +2,24 @@
 import { describe, expect, test } from "vitest";
 import { refusal as explainIfRefused } from "../../src/http/http.ts";
 
-interface Asked {
+interface RequestFields {
 	readonly method: string;
 	readonly host: string | undefined;
 	readonly origin?: string | undefined;
 	readonly fetchSite?: string | undefined;
 }
 
-const refusal = ({ method, host, origin, fetchSite }: Asked, options: Parameters<typeof explainIfRefused>[1]) =>
+const refusal = ({ method, host, origin, fetchSite }: RequestFields, options: Parameters<typeof explainIfRefused>[1]) =>
 	explainIfRefused({ method, headers: { host, origin, "sec-fetch-site": fetchSite } }, options);
 
 const loopback = { host: "127.0.0.1", allowedHosts: [] };
-const open = { host: "0.0.0.0", allowedHosts: ["gimps.example"] };
+const allInterfaces = { host: "0.0.0.0", allowedHosts: ["gimps.example"] };
 const get = { method: "GET", origin: undefined, fetchSite: undefined };
 const post = { ...get, method: "POST" };
 
 describe("the Host header", () => {
 	test.each(["localhost", "localhost:8080", "LOCALHOST:1", "127.0.0.1:8080", "127.8.9.1", "[::1]:8080", "a.localhost"])(
-		"%s is us",
+		"%s is accepted by a server on the loopback address",
 		(host) => {
 			expect(refusal({ ...get, host }, loopback)).toBeNull();
 			expect(refusal({ ...post, host }, loopback)).toBeNull();
@@ -45,9 +45,9 @@ describe("the Host header", () => {
 
 	test("of a server that other machines can reach may be any address or a configured name", () => {
 		for (const host of ["192.0.2.1:8080", "[2001:db8::1]:8080", "gimps.example", "GIMPS.example:80"]) {
-			expect(refusal({ ...get, host }, open)).toBeNull();
+			expect(refusal({ ...get, host }, allInterfaces)).toBeNull();
 		}
-		expect(refusal({ ...get, host: "lab7:8080" }, open)).toMatch(/host "lab7:8080"; .*--http-allow lab7$/);
+		expect(refusal({ ...get, host: "lab7:8080" }, allInterfaces)).toMatch(/host "lab7:8080"; .*--http-allow lab7$/);
 	});
 });
 
@@ -70,7 +70,7 @@ describe("a request that changes the node", () => {
 		expect(refusal({ ...post, host, fetchSite }, loopback)).toContain("another site");
 	});
 
-	test("has any method except GET and HEAD", () => {
+	test("is checked for other methods than POST, too", () => {
 		expect(refusal({ method: "DELETE", host, origin: "http://evil.example", fetchSite: undefined }, loopback)).not.toBeNull();
 	});
 });

@@ -1,21 +1,21 @@
 // HTTP requests for tests, with any headers, and a reader for event streams.
-import { request } from "node:http";
+import { request as httpRequest } from "node:http";
 import { type EventSourceMessage, EventSourceParserStream } from "eventsource-parser/stream";
 
 interface ServerEvent extends EventSourceMessage {
 	readonly event: string;
 }
 
-export interface Answer {
+export interface HttpAnswer {
 	readonly status: number;
 	readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 	readonly body: string;
 }
 
 /** Uses node:http, because fetch() does not allow the headers Host and Origin. */
-export function ask(url: string, method = "GET", headers: Record<string, string> = {}): Promise<Answer> {
+export function request(url: string, method = "GET", headers: Record<string, string> = {}): Promise<HttpAnswer> {
 	return new Promise((resolve, reject) => {
-		const sent = request(url, { method, headers, agent: false }, (response) => {
+		const sent = httpRequest(url, { method, headers, agent: false }, (response) => {
 			let body = "";
 			response.setEncoding("utf8");
 			response.on("data", (chunk: string) => {
@@ -30,23 +30,23 @@ export function ask(url: string, method = "GET", headers: Record<string, string>
 }
 
 /** A stream is read for at most this long. Only failing tests take that much time. */
-const PATIENCE_MS = 100_000;
+const TIMEOUT_MS = 100_000;
 
-/** Returns the events of a stream until enough() returns true for one, and disconnects. */
+/** Returns the events of a stream until isLast() returns true for one, and disconnects. */
 export async function eventsUntil(
 	url: string,
-	enough: (event: ServerEvent, all: readonly ServerEvent[]) => boolean,
+	isLast: (event: ServerEvent, all: readonly ServerEvent[]) => boolean,
 	headers: Record<string, string> = {},
 ): Promise<ServerEvent[]> {
-	const leave = new AbortController();
-	const response = await fetch(url, { headers, signal: AbortSignal.any([leave.signal, AbortSignal.timeout(PATIENCE_MS)]) });
+	const disconnect = new AbortController();
+	const response = await fetch(url, { headers, signal: AbortSignal.any([disconnect.signal, AbortSignal.timeout(TIMEOUT_MS)]) });
 	if (response.body === null) throw new Error("no stream");
 	const events: ServerEvent[] = [];
-	for await (const read of response.body.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream())) {
-		const event = { ...read, event: read.event ?? "message" };
+	for await (const parsed of response.body.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream())) {
+		const event = { ...parsed, event: parsed.event ?? "message" };
 		events.push(event);
-		if (enough(event, events)) break;
+		if (isLast(event, events)) break;
 	}
-	leave.abort();
+	disconnect.abort();
 	return events;
 }

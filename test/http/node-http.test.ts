@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../src/http/serve.ts";
 import { until } from "../end-to-end/until.ts";
-import { ask, eventsUntil } from "./http.ts";
+import { request, eventsUntil } from "./http.ts";
 import { IDLE, pingEntry, FakeNode } from "./fake-node.ts";
 
 let fake: FakeNode;
@@ -23,27 +23,27 @@ afterEach(() => http.close());
 describe("endpoints of a node", () => {
 	test("return the state and the log as JSON", async () => {
 		fake.log(pingEntry(1, 5002, 5001));
-		const state = await ask(`${http.url}/state`);
+		const state = await request(`${http.url}/state`);
 		expect(state.headers["content-type"]).toContain("application/json");
 		expect(state.headers["x-content-type-options"]).toBe("nosniff");
 		expect(JSON.parse(state.body)).toEqual(fake.state());
-		expect(JSON.parse((await ask(`${http.url}/message_log`)).body)).toEqual(fake.messageLog());
+		expect(JSON.parse((await request(`${http.url}/message_log`)).body)).toEqual(fake.messageLog());
 	});
 
 	test("send no Connection header, which simple proxies would forward by mistake", async () => {
-		const { headers } = await ask(`${http.url}/state`, "GET", { connection: "keep-alive" });
+		const { headers } = await request(`${http.url}/state`, "GET", { connection: "keep-alive" });
 		expect(Object.keys(headers)).not.toContain("connection");
 		expect(Object.keys(headers)).not.toContain("keep-alive");
 	});
 
-	test("keep the connection open without it", async () => {
+	test("keep the connection open without a Connection header", async () => {
 		const socket = connect(Number(new URL(http.url).port), "127.0.0.1");
-		const question = `GET /healthz HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`;
+		const healthCheck = `GET /healthz HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`;
 		let answers = "";
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
-		socket.write(question);
+		socket.write(healthCheck);
 		await expect.poll(() => answers).toMatch(/OK$/);
-		socket.write(question);
+		socket.write(healthCheck);
 		await expect.poll(() => answers.match(/HTTP\/1\.1 200/g)).toHaveLength(2);
 		socket.destroy();
 	});
@@ -54,63 +54,63 @@ describe("endpoints of a node", () => {
 		const sockets = Array.from({ length: 200 }, () => connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}));
 		await expect.poll(() => refused).toBe(200 - 128);
 		for (const socket of sockets) socket.destroy();
-		await until("it answers", async () => (await ask(`${bounded.url}/healthz`)).status === 200);
+		await until("it answers", async () => (await request(`${bounded.url}/healthz`)).status === 200);
 		await bounded.close();
 	});
 
-	test.each(["resets its connection", "never closes it"])("survive a client whose WebSocket is refused, and who then %s", async (how) => {
+	test.each(["resets its connection", "never closes it"])("survive a client whose WebSocket is refused, and which then %s", async (how) => {
 		const { host, port } = new URL(http.url);
 		const socket = connect({ port: Number(port), host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {});
 		socket.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
 		expect(String(await once(socket, "data"))).toContain("403 Forbidden");
 		if (how === "resets its connection") socket.resetAndDestroy();
-		expect((await ask(`${http.url}/healthz`)).status).toBe(200);
+		expect((await request(`${http.url}/healthz`)).status).toBe(200);
 		// This would never resolve if the server kept the refused connection open.
 		await http.close();
 		socket.destroy();
 	});
 
-	test("answer also while there are many WebSockets", async () => {
-		const taken: Duplex[] = [];
+	test("still answer while many WebSockets are open", async () => {
+		const upgraded: Duplex[] = [];
 		const options = { host: "127.0.0.1", port: 0, view: fake, control: fake };
-		const visited = await startNodeHttp({ ...options, upgrade: (_question, _request, socket) => void taken.push(socket) });
-		const { host, port } = new URL(visited.url);
+		const withWebSockets = await startNodeHttp({ ...options, upgrade: (_request, _incoming, socket) => void upgraded.push(socket) });
+		const { host, port } = new URL(withWebSockets.url);
 		for (let count = 0; count < 200; count++)
 			connect(Number(port), "127.0.0.1")
 				.on("error", () => {})
 				.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
-		await until("all are connected", () => taken.length === 200);
-		expect((await ask(`${visited.url}/healthz`)).status).toBe(200);
-		for (const socket of taken) socket.destroy();
-		await visited.close();
+		await until("all are connected", () => upgraded.length === 200);
+		expect((await request(`${withWebSockets.url}/healthz`)).status).toBe(200);
+		for (const socket of upgraded) socket.destroy();
+		await withWebSockets.close();
 	});
 
 	test("answer other requests after an error in one of them", async () => {
 		fake.state = () => {
-			throw new Error("a fault of this test");
+			throw new Error("injected by this test");
 		};
-		expect((await ask(`${http.url}/state`)).status).toBe(500);
-		expect((await ask(`${http.url}/healthz`)).status).toBe(200);
+		expect((await request(`${http.url}/state`)).status).toBe(500);
+		expect((await request(`${http.url}/healthz`)).status).toBe(200);
 	});
 
 	test("sleep, wake_up and reset call their commands, and answer OK", async () => {
 		for (const button of ["sleep", "wake_up", "reset"]) {
-			expect(await ask(`${http.url}/${button}`, "POST")).toMatchObject({ status: 200, body: "OK" });
+			expect(await request(`${http.url}/${button}`, "POST")).toMatchObject({ status: 200, body: "OK" });
 		}
-		expect(fake.pressed).toEqual(["sleep", "wake_up", "reset"]);
+		expect(fake.commands).toEqual(["sleep", "wake_up", "reset"]);
 	});
 
 	test("rumour starts a test broadcast with the given hops, and returns its message id", async () => {
-		expect(await ask(`${http.url}/rumour?hops=3`, "POST")).toMatchObject({
+		expect(await request(`${http.url}/rumour?hops=3`, "POST")).toMatchObject({
 			status: 200,
 			body: `{"msg_originator":5001,"msg_id":${fake.current.msg_id}}`,
 		});
-		expect((await ask(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
-		expect((await ask(`${http.url}/rumour`, "POST")).status).toBe(200);
-		for (const hops of ["0", "5", "x", "-1", "1e0"]) expect((await ask(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
-		expect(fake.pressed).toEqual(["rumour 3", "rumour 1", "rumour null"]);
+		expect((await request(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
+		expect((await request(`${http.url}/rumour`, "POST")).status).toBe(200);
+		for (const hops of ["0", "5", "x", "-1", "1e0"]) expect((await request(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
+		expect(fake.commands).toEqual(["rumour 3", "rumour 1", "rumour null"]);
 		fake.set({ awake: false });
-		expect(await ask(`${http.url}/rumour`, "POST")).toMatchObject({
+		expect(await request(`${http.url}/rumour`, "POST")).toMatchObject({
 			status: 409,
 			body: '{"error":"the node is asleep: wake it up first"}',
 		});
@@ -118,26 +118,26 @@ describe("endpoints of a node", () => {
 
 	test("commands are refused by GET, from other websites, and with a wrong host name", async () => {
 		const host = new URL(http.url).host;
-		expect(await ask(`${http.url}/sleep`)).toMatchObject({ status: 405, body: '{"error":"sleep is for POST"}' });
-		const forged = await ask(`${http.url}/sleep`, "POST", { origin: "http://evil.example" });
+		expect(await request(`${http.url}/sleep`)).toMatchObject({ status: 405, body: '{"error":"sleep is for POST"}' });
+		const forged = await request(`${http.url}/sleep`, "POST", { origin: "http://evil.example" });
 		expect(forged.status).toBe(403);
 		expect(forged.body).toMatch(/^refused: [^\n]+\n$/);
-		expect((await ask(`${http.url}/sleep`, "POST", { "sec-fetch-site": "cross-site" })).status).toBe(403);
-		expect((await ask(`${http.url}/sleep`, "POST", { host: "evil.example" })).status).toBe(403);
-		expect((await ask(`${http.url}/state`, "GET", { host: "evil.example" })).status).toBe(403);
-		expect(fake.pressed).toEqual([]);
-		expect((await ask(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" })).status).toBe(200);
+		expect((await request(`${http.url}/sleep`, "POST", { "sec-fetch-site": "cross-site" })).status).toBe(403);
+		expect((await request(`${http.url}/sleep`, "POST", { host: "evil.example" })).status).toBe(403);
+		expect((await request(`${http.url}/state`, "GET", { host: "evil.example" })).status).toBe(403);
+		expect(fake.commands).toEqual([]);
+		expect((await request(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" })).status).toBe(200);
 	});
 
 	test("the node also serves its endpoints at /PORT/ENDPOINT, for its own page", async () => {
-		expect(JSON.parse((await ask(`${http.url}/nodes`)).body)).toMatchObject([{ node: 0, url: http.url, id: 5001 }]);
-		expect(JSON.parse((await ask(`${http.url}/5001/state`)).body)).toEqual(fake.state());
+		expect(JSON.parse((await request(`${http.url}/nodes`)).body)).toMatchObject([{ node: 0, url: http.url, id: 5001 }]);
+		expect(JSON.parse((await request(`${http.url}/5001/state`)).body)).toEqual(fake.state());
 	});
 
-	test("metrics have the present values at each scrape", async () => {
-		await ask(`${http.url}/metrics`);
+	test("metrics have the current values at each scrape", async () => {
+		await request(`${http.url}/metrics`);
 		fake.counts = { ...fake.counts, duplicates: 42 };
-		const { body, headers } = await ask(`${http.url}/metrics`);
+		const { body, headers } = await request(`${http.url}/metrics`);
 		expect(headers["content-type"]).toContain("text/plain");
 		expect(body).toContain('gimps_node_duplicate_messages_total{node="5001",name="node 5001"} 42');
 		expect(body).toContain('gimps_node_messages_received_total{type="PING",node="5001",name="node 5001"} 3');
@@ -148,7 +148,7 @@ describe("endpoints of a node", () => {
 	test("metrics contain the shared search, and no values that were not measured yet", async () => {
 		fake.set({ search: { ...IDLE, frontier: 61_553, keys: { known: 3, stranger: 1, wrong: 0, forked: 0 } } });
 		for (let scrape = 0; scrape < 2; scrape++) {
-			const { body } = await ask(`${http.url}/metrics`);
+			const { body } = await request(`${http.url}/metrics`);
 			expect(body).toContain('gimps_node_search_frontier_exponent{node="5001",name="node 5001"} 61553');
 			expect(body).toContain('gimps_node_keys{standing="known",node="5001",name="node 5001"} 3');
 			expect(body).toContain('gimps_node_build_info{version="0.1.0",node="5001",name="node 5001"} 1');
@@ -169,7 +169,7 @@ describe("endpoints of a node", () => {
 			to_go: 3,
 		} as const;
 		fake.set({ search: { ...IDLE, testing: [running, { ...running, exponent: 9_697 }] } });
-		const { body } = await ask(`${http.url}/metrics`);
+		const { body } = await request(`${http.url}/metrics`);
 		const label = '{place="1",node="5001",name="node 5001"}';
 		expect(body).toContain(`gimps_node_test_exponent${label} 9697`);
 		expect(body).toContain(`gimps_node_test_progress_ratio${label} 0.25`);
@@ -177,19 +177,19 @@ describe("endpoints of a node", () => {
 		expect(body).toContain(`gimps_node_test_remaining_seconds${label} 3`);
 		expect(body).toContain('gimps_node_compute_cpu_seconds_total{node="5001",name="node 5001"} 2.5');
 		fake.set({ search: IDLE });
-		expect((await ask(`${http.url}/metrics`)).body).not.toMatch(/^gimps_node_test_exponent/m);
+		expect((await request(`${http.url}/metrics`)).body).not.toMatch(/^gimps_node_test_exponent/m);
 	});
 
 	test("metrics have a limited number of message types, whatever peers send", async () => {
 		const types = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`TYPE${index}`, 1]));
 		fake.counts = { ...fake.counts, messages_received: types };
-		const { body } = await ask(`${http.url}/metrics`);
+		const { body } = await request(`${http.url}/metrics`);
 		expect(body.match(/^gimps_node_messages_received_total/gm)).toHaveLength(65);
 		expect(body).toContain('gimps_node_messages_received_total{type="other",node="5001",name="node 5001"} 436');
 	});
 
 	test("every metric has a help text, and docs/METRICS.md names only existing metrics", async () => {
-		const { body } = await ask(`${http.url}/metrics`);
+		const { body } = await request(`${http.url}/metrics`);
 		const exposed = new Set([...body.matchAll(/^# TYPE (gimps_node_\w+)/gm)].map(([, metric]) => metric));
 		const explained = new Set([...body.matchAll(/^# HELP (gimps_node_\w+) \S/gm)].map(([, metric]) => metric));
 		expect(explained).toEqual(exposed);
@@ -201,8 +201,8 @@ describe("endpoints of a node", () => {
 });
 
 describe("events of a node", () => {
-	test("are not sent for HEAD, also after a GET on the same connection", async () => {
-		expect((await ask(`${http.url}/events`, "HEAD")).headers["content-type"]).toContain("text/event-stream");
+	test("are not sent for HEAD, even after a GET on the same connection", async () => {
+		expect((await request(`${http.url}/events`, "HEAD")).headers["content-type"]).toContain("text/event-stream");
 		const socket = connect(Number(new URL(http.url).port), "127.0.0.1");
 		let answers = "";
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
@@ -211,7 +211,7 @@ describe("events of a node", () => {
 		fake.log(pingEntry(1, 5002, 5001));
 		await expect.poll(() => answers).toMatch(/event: message/);
 		socket.destroy();
-		expect((await ask(`${http.url}/healthz`)).status).toBe(200);
+		expect((await request(`${http.url}/healthz`)).status).toBe(200);
 	});
 
 	test("start with the state and the log, followed by batches of new entries in order", async () => {

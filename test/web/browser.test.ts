@@ -25,12 +25,12 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	let problems: string[];
 
 	/** Repeats the request, because a busy node may not answer in time. */
-	const ask = <T>(path: string): Promise<T> =>
+	const getJson = <T>(path: string): Promise<T> =>
 		until(`${path} is answered`, async () => {
 			const answer = await fetch(`${url}/${path}`);
 			return answer.ok && ((await answer.json()) as T);
 		});
-	const state = (node: number): Promise<NodeState> => ask(`${node}/state`);
+	const state = (node: number): Promise<NodeState> => getJson(`${node}/state`);
 	const cardOf = (node: number) => page.locator(`#node-${ports.indexOf(node)}`);
 	const open = (node: number) => page.locator(`[data-row="${node}"] button`).click();
 	const show = (view: string) => page.evaluate(`location.hash = "${view}"`);
@@ -71,8 +71,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("shows how a prime spread as the daemons logged it: the finder, each hop, and the nodes that confirmed it", async () => {
 		// A prime that all nodes have confirmed, so that its record does not change any more.
-		const find = await until("all agree", async () => {
-			const finds = await ask<Find[]>("nodes/finds");
+		const find = await until("all nodes have confirmed a prime", async () => {
+			const finds = await getJson<Find[]>("nodes/finds");
 			return finds.findLast(
 				({ agreed, hops }) => Object.keys(agreed).length === 4 && hops.length >= 8 && hops.every(({ received }) => received !== null),
 			);
@@ -81,8 +81,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await cluster.logged("prime found", { node: finder, exponent, msg_id: find.msg_id });
 		const hops = new Map<string, { sent?: number; received?: number; news?: boolean }>();
 		for (const node of ports) {
-			const reported = (await ask<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
-			const logged = (await ask<LogEntry[]>(`${node}/message_log`)).filter((entry) => "data" in entry && entry.data === exponent);
+			const reported = (await getJson<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
+			const logged = (await getJson<LogEntry[]>(`${node}/message_log`)).filter((entry) => "data" in entry && entry.data === exponent);
 			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
@@ -101,7 +101,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		const heading = page.getByRole("heading", { name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1` });
 		await show("gossip");
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
-		await until("it is shown", async () => {
+		await until("the prime is shown", async () => {
 			if (await heading.isVisible()) return true;
 			await page.getByRole("button", { name: "Older" }).click();
 			return false;
@@ -116,15 +116,15 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		// A click on a node that has not reported yet would start nothing.
 		await page.getByText("4 nodes, all well").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
-		const latestRumour = async () => (await ask<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
-		const rumour = await until("it is there", latestRumour);
+		const latestRumour = async () => (await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
+		const rumour = await until("the rumour is recorded", latestRumour);
 		await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-		await until("its messages are counted as the nodes have them", async () => {
+		await until("the page counts as many messages as the nodes", async () => {
 			const count = (await latestRumour())?.hops.length ?? 0;
 			return (await page.locator(".caption").innerText()).includes(`${count} messages; ${count - 3} of them`);
 		});
 		await cluster.logged("rumour started", { node: ports[2], msg_id: rumour.msg_id });
-		const finds = await ask<Find[]>("nodes/finds");
+		const finds = await getJson<Find[]>("nodes/finds");
 		expect(finds.some(({ exponent }) => exponent === 2)).toBe(false);
 	});
 
@@ -162,7 +162,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await cardOf(other).getByRole("button", { name: "Copy the log" }).click();
 		await cardOf(other).getByText("Copied").waitFor();
 		const copied = (await page.evaluate<string>("navigator.clipboard.readText()")).trim().split("\n");
-		const log = new Set((await ask<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry)));
+		const log = new Set((await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry)));
 		expect(copied.length).toBeGreaterThan(10);
 		// The daemon may have dropped a few of the oldest lines since.
 		expect(copied.slice(-10).filter((line) => !log.has(line))).toEqual([]);
@@ -170,7 +170,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("a killed node is evicted and can return, and the primes that it confirmed are remembered", async () => {
 		const node = ports[3]!;
-		const before = (await ask<Find[]>("nodes/finds")).filter(({ agreed }) => node in agreed);
+		const before = (await getJson<Find[]>("nodes/finds")).filter(({ agreed }) => node in agreed);
 		expect(before.length).toBeGreaterThan(0);
 		await open(node);
 		await cardOf(node).getByRole("button", { name: "Kill" }).click();
@@ -186,7 +186,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 			await open(other);
 			await cardOf(other).locator(`[data-peer="${node}"]`).waitFor();
 		}
-		const after = new Map((await ask<Find[]>("nodes/finds")).map((find) => [find.exponent, find.agreed[node]]));
+		const after = new Map((await getJson<Find[]>("nodes/finds")).map((find) => [find.exponent, find.agreed[node]]));
 		for (const { exponent, agreed } of before) if (after.has(exponent)) expect(after.get(exponent)).toBe(agreed[node]);
 		expect(problems).toEqual([]);
 	});
@@ -198,10 +198,10 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	});
 
 	test("provides the screenshot for the README: twelve simulated nodes, with one link cut", async () => {
-		const pictured = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, { viewport: { width: 1_280, height: 680 } });
-		await pictured.page.locator(".caption", { hasText: /all 12 nodes.*1 link cut/ }).waitFor();
-		const wanted = process.env["SCREENSHOT"];
-		const picture = await pictured.page.screenshot(wanted === undefined ? {} : { path: wanted });
+		const standalone = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, { viewport: { width: 1_280, height: 680 } });
+		await standalone.page.locator(".caption", { hasText: /all 12 nodes.*1 link cut/ }).waitFor();
+		const path = process.env["SCREENSHOT"];
+		const picture = await standalone.page.screenshot(path === undefined ? {} : { path });
 		expect(picture.byteLength).toBeGreaterThan(20_000);
 	});
 });

@@ -1,4 +1,4 @@
-// Starts a headless Chromium for tests. Where there is none, the tests in a browser are skipped, and the reason is printed.
+// Starts a headless Chromium for tests. If it is not installed, the browser tests are skipped, and the reason is printed.
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
@@ -8,7 +8,7 @@ const EXECUTABLE = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 /** Generous, for busy machines. Only a failing test waits this long. */
 const TIMEOUT_MS = Number(process.env["PATIENCE"] ?? 100_000);
 
-/** Why the tests in a browser are skipped; null if they run. */
+/** Why the browser tests are skipped; null if they run. */
 export const noBrowser: string | null = existsSync(EXECUTABLE)
 	? null
 	: `tests of the page in a browser are skipped: there is no ${EXECUTABLE} (install Debian's chromium, or name another in CHROMIUM)`;
@@ -33,7 +33,7 @@ export function launch(): Promise<Browser> {
 
 export interface OpenedPage {
 	readonly page: Page;
-	/** Uncaught errors, violations of the content policy, and requests to other origins. */
+	/** Uncaught errors, violations of the content security policy, and requests to other origins. */
 	readonly problems: string[];
 }
 
@@ -53,8 +53,8 @@ export async function openPage(browser: Browser, url: string, options: BrowserCo
 	return { page, problems };
 }
 
-/** The accessibility faults that axe-core rates serious or critical. rules: check only these. */
-export async function seriousFaults(page: Page, rules?: readonly string[]): Promise<string[]> {
+/** Returns the accessibility violations that axe-core rates serious or critical. If `rules` is given, only those are checked. */
+export async function accessibilityViolations(page: Page, rules?: readonly string[]): Promise<string[]> {
 	if (!(await page.evaluate(() => "axe" in globalThis)))
 		await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
 	const found = await page.evaluate(async (runOnly) => {

@@ -10,7 +10,7 @@ import { sendMessage } from "../../src/lab/programs/lines.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	let folder: string;
@@ -19,9 +19,9 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	let options: readonly string[];
 	let [http, visitors] = [0, 0];
 
-	const ask = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
+	const getJson = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 	const student = async (name: string): Promise<Student | undefined> =>
-		(await ask<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
+		(await getJson<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
 	const choose = (page: Page, what: string): Promise<unknown> => page.getByRole("combobox", { name: "Examples" }).selectOption(what);
 
 	beforeAll(async () => {
@@ -63,11 +63,11 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		await until("both functions are right", async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7);
 		const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
 		await until("a student is credited with a prime by the teacher's nodes", async () => {
-			const { students } = (await ask<ClusterState>("cluster")).lesson!;
-			const { biggest_prime_sender: finder } = await ask<NodeState>(`${options[1]}/state`);
+			const { students } = (await getJson<ClusterState>("cluster")).lesson!;
+			const { biggest_prime_sender: finder } = await getJson<NodeState>(`${options[1]}/state`);
 			return students.some((one) => one.id === finder);
 		});
-		expect(await seriousFaults(anna.page)).toEqual([]);
+		expect(await accessibilityViolations(anna.page)).toEqual([]);
 
 		await teacher.end("SIGTERM");
 		expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
@@ -80,7 +80,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		expect([...anna.problems, ...ben.problems]).toEqual([]);
 	});
 
-	test("the class's page fits on a phone, also if a program ended with a long message", async () => {
+	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
 		const socket = connect(Number(options.at(options.indexOf("--port") + 1)), "127.0.0.1");
 		sendMessage(socket, { type: "joins", name: "Emil", key: "1" });
 		await until("he has joined", () => student("Emil"));
@@ -88,7 +88,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		const { page } = await openPage(browser, `http://127.0.0.1:${http}/`, { viewport: { width: 390, height: 800 } });
 		await page.getByText("KeyError").waitFor();
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
-		expect(await seriousFaults(page)).toEqual([]);
+		expect(await accessibilityViolations(page)).toEqual([]);
 		socket.destroy();
 	});
 });

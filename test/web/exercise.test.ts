@@ -7,36 +7,36 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/http/serve.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
 const bed = new TestBed();
-const RIGHT = readFileSync(new URL("../lab/judge/solutions/respond.ts", import.meta.url), "utf8")
+const SOLUTION = readFileSync(new URL("../lab/judge/solutions/respond.ts", import.meta.url), "utf8")
 	.replace(/^import type.*\n/m, "")
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
 
 describe.skipIf(noBrowser !== null)("the exercise", () => {
 	let browser: Browser;
 	let page: Page;
-	const contexts: string[][] = [];
+	const problemsByPage: string[][] = [];
 
 	const open = async (options: BrowserContextOptions = {}, url = pathToFileURL(file).href) => {
 		const opened = await openPage(browser, `${url}#exercise`, { offline: url.startsWith("file:"), ...options });
-		contexts.push(opened.problems);
+		problemsByPage.push(opened.problems);
 		return opened.page;
 	};
 	const editor = () => page.getByRole("textbox", { name: "respond" });
 	const rules = () => page.getByRole("group", { name: "Rules" }).getByRole("checkbox");
-	/** Waits until the page has judged the code, and counts the rules that it keeps. */
-	const ticked = async () => {
+	/** Waits until the page has judged the code, and counts the rules that it satisfies. */
+	const countPassedRules = async () => {
 		await page.locator("main[aria-busy=false]").waitFor();
 		const boxes = await Promise.all((await rules().all()).map((box) => box.isChecked()));
 		return boxes.filter(Boolean).length;
 	};
 	const write = async (code: string) => {
 		await editor().fill(code);
-		return ticked();
+		return countPassedRules();
 	};
 
 	beforeAll(async () => {
@@ -56,13 +56,13 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	test("begins with nodes that forget each other, and each rule shows the messages that break it", async () => {
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
-		expect([await ticked(), await rules().count()]).toEqual([0, 9]);
+		expect([await countPassedRules(), await rules().count()]).toEqual([0, 9]);
 		expect(await page.getByText("// in line 6").count()).toBe(1);
 		await page.getByText("no PONG within").click();
 		expect(await page.getByText("A \u2192 you").filter({ visible: true }).count()).toBe(1);
 	});
 
-	test("a stored draft that differs from the start only in its comments still gets the hint", async () => {
+	test("a stored draft that differs from the starter code only in its comments still gets the hint", async () => {
 		const returning = await open();
 		const code = await returning.getByRole("textbox", { name: "respond" }).inputValue();
 		const draft = JSON.stringify({ language: "js", js: code.replace("that it receives", "that it gets") });
@@ -73,7 +73,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await returning.context().close();
 	});
 
-	test("the hint in the headline fulfils the first rule", async () => {
+	test("following the hint in the headline satisfies the first rule", async () => {
 		const code = await editor().inputValue();
 		expect(await write(code.replace("// actions", "actions"))).toBe(1);
 		await page.getByRole("heading", { name: "stay in touch" }).waitFor();
@@ -81,7 +81,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	test("steps lead to a network of 12 and then of 100, by keyboard alone", async () => {
 		const step = page.getByRole("button", { name: "Do this step for me" });
-		for (let before = 1; before < 9; before = await ticked()) {
+		for (let before = 1; before < 9; before = await countPassedRules()) {
 			await step.focus();
 			await page.keyboard.press("Enter");
 		}
@@ -93,16 +93,16 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	});
 
 	test("names the message for which a function does not return, and runs the next function", async () => {
-		expect(await write(RIGHT.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'))).toBe(0);
+		expect(await write(SOLUTION.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'))).toBe(0);
 		expect(await page.getByText("never ends when it gets a PRIME").count()).toBe(1);
-		expect(await write(RIGHT)).toBe(9);
+		expect(await write(SOLUTION)).toBe(9);
 	});
 
 	test("is busy from an edit until the verdict for that edit, even if an earlier run ends in between", async () => {
 		const typing = await open();
 		await typing.locator("main[aria-busy=false]").waitFor();
 		// Empties the function as soon as the run of the correct one starts. Slower timers make that run end before the next one starts.
-		const rulesKept = await typing.evaluate(`new Promise((resolve) => {
+		const rulesPassed = await typing.evaluate(`new Promise((resolve) => {
 			const area = document.querySelector("textarea");
 			const type = (code) => area.dispatchEvent(new InputEvent("input", { data: (area.value = code) }));
 			const { setTimeout } = window;
@@ -115,23 +115,23 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 				new MutationObserver(() => resolve(document.querySelectorAll(".rules :checked").length))
 					.observe(document.querySelector("main"), { attributeFilter: ["aria-busy"] });
 			};
-			type(${JSON.stringify(RIGHT)});
+			type(${JSON.stringify(SOLUTION)});
 		})`);
-		expect(rulesKept).toBe(0);
+		expect(rulesPassed).toBe(0);
 		await typing.context().close();
 	});
 
 	test.each([
-		["a syntax error", RIGHT.replace("if (state", "if state"), /^Line 6: .*cannot be loaded/],
+		["a syntax error", SOLUTION.replace("if (state", "if state"), /^Line 6: .*cannot be loaded/],
 		[
 			"an error that the function throws",
-			RIGHT.replace("state.peers", "state.neighbours"),
+			SOLUTION.replace("state.peers", "state.neighbours"),
 			/^Line 16: Cannot read properties of undefined .*on a PRIME/,
 		],
 		["a file without a function", "const a = 1;", /there is no function/],
-	])("%s is reported with its line", async (_, code, says) => {
+	])("%s is reported, with its line if it has one", async (_, code, expected) => {
 		expect(await write(code)).toBeLessThan(9);
-		expect(await page.locator("#code-error").innerText()).toMatch(says);
+		expect(await page.locator("#code-error").innerText()).toMatch(expected);
 	});
 
 	describe("in Python", () => {
@@ -165,7 +165,7 @@ if __name__ == "__main__":
 		test("steps lead to a network of 12", async () => {
 			await page.getByRole("button", { name: "Python" }).click();
 			await page.getByText("# in line 5").waitFor();
-			for (let held = 0; held < 9; held = await ticked()) {
+			for (let passed = 0; passed < 9; passed = await countPassedRules()) {
 				await page.getByRole("button", { name: "Do this step for me" }).first().click();
 			}
 			await page.getByRole("heading", { name: "network of 12" }).waitFor();
@@ -188,17 +188,17 @@ if __name__ == "__main__":
 	});
 
 	test("keeps the code when the page is reloaded, and the browser can undo what a button did", async () => {
-		await write(RIGHT);
+		await write(SOLUTION);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
-		expect(await ticked()).toBe(8);
+		expect(await countPassedRules()).toBe(8);
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
-		expect(await editor().inputValue()).toBe(RIGHT);
+		expect(await editor().inputValue()).toBe(SOLUTION);
 		await page.reload();
-		expect(await editor().inputValue()).toBe(RIGHT);
+		expect(await editor().inputValue()).toBe(SOLUTION);
 	});
 
-	test("Ctrl+/ makes a line a comment and back, and keeps its indentation", async () => {
+	test("Ctrl+/ comments a line out and in again, and keeps its indentation", async () => {
 		await write("    //const a = 1;");
 		await editor().press("Control+/");
 		expect(await editor().inputValue()).toBe("    const a = 1;");
@@ -211,10 +211,10 @@ if __name__ == "__main__":
 	test.each([
 		["on a phone", { viewport: { width: 390, height: 844 } }],
 		["in dark mode", { colorScheme: "dark" }],
-	] as const)("%s it has no serious accessibility fault, and nothing is cut off", async (_, options) => {
+	] as const)("%s it has no serious accessibility violation, and nothing is cut off", async (_, options) => {
 		page = await open(options);
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
-		expect(await seriousFaults(page)).toEqual([]);
+		expect(await accessibilityViolations(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
 	});
 
@@ -234,7 +234,7 @@ if __name__ == "__main__":
 			await page.evaluate('location.hash = "exercise"');
 			await editor().waitFor();
 			hasLeft.resolve();
-			await ticked();
+			await countPassedRules();
 			// Only the worker that tries the function is left.
 			expect(page.workers()).toHaveLength(1);
 		} finally {
@@ -246,9 +246,9 @@ if __name__ == "__main__":
 		const server = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [] });
 		try {
 			page = await open({}, `${server.url}/gossip.html`);
-			expect(await write(RIGHT)).toBe(9);
-			expect(contexts.flat()).toEqual([]);
-			const asks = 'try { await fetch("/nodes"); } catch { throw new Error("no way out"); }';
+			expect(await write(SOLUTION)).toBe(9);
+			expect(problemsByPage.flat()).toEqual([]);
+			const fetchNodes = 'try { await fetch("/nodes"); } catch { throw new Error("no way out"); }';
 			await page.route("**/micropython.js", (route) => route.abort());
 			await page.getByRole("button", { name: "Python" }).click();
 			await page.getByText("needs the file micropython.js").waitFor();
@@ -259,9 +259,9 @@ if __name__ == "__main__":
 			await page.getByText("forget each other").waitFor();
 			await page.locator("main[aria-busy=false]:not(.outdated)").waitFor();
 			await page.getByRole("button", { name: "JavaScript" }).click();
-			expect(await ticked()).toBe(9);
-			expect(contexts.flat()).toEqual([]);
-			await write(`const address = self.location.origin;\n${asks.replace('"/nodes"', "`${address}/nodes`")}\n${RIGHT}`);
+			expect(await countPassedRules()).toBe(9);
+			expect(problemsByPage.flat()).toEqual([]);
+			await write(`const address = self.location.origin;\n${fetchNodes.replace('"/nodes"', "`${address}/nodes`")}\n${SOLUTION}`);
 			expect(await page.locator("#code-error").innerText()).toContain("no way out");
 		} finally {
 			await server.close();

@@ -8,7 +8,7 @@ import type { NodeState } from "../../src/http/contract.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const PHONE = { viewport: { width: 390, height: 800 } };
 
@@ -35,10 +35,10 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		const first = await freePorts(3);
 		[http, visitors] = [await freePorts(), await freePorts()];
 		ports = [0, 1, 2].map((index) => first + index);
-		const where = ["--base-port", first, "--http", http, "--visitors", visitors, "--data-dir", folder];
+		const addresses = ["--base-port", first, "--http", http, "--visitors", visitors, "--data-dir", folder];
 		// These nodes do not search, so the visitors find the primes of this range: 2^2203 - 1 to 2^4423 - 1.
 		const search = ["--workers", 0, "--from", 2_100, "--to", 4_500];
-		cluster = new DaemonProcess(["cluster", "--nodes", 3, ...search, ...where].map(String));
+		cluster = new DaemonProcess(["cluster", "--nodes", 3, ...search, ...addresses].map(String));
 		browser = await launch();
 		await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
 		await until("all nodes run", async () => (await Promise.all(ports.map(stateOf))).every(({ links }) => links.length === 2));
@@ -57,7 +57,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		const link = new URL((await dialog.getByRole("link").getAttribute("href"))!);
 		expect(await dialog.getByRole("img", { name: `QR code of ${link.href}` }).isVisible()).toBe(true);
 		expect(await (await fetch(`http://127.0.0.1:${link.port}/`)).text()).toContain("Join the search");
-		expect(await seriousFaults(page)).toEqual([]);
+		expect(await accessibilityViolations(page)).toEqual([]);
 		expect(problems).toEqual([]);
 		await page.close();
 	});
@@ -83,23 +83,23 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
 		await projector.page.getByRole("button", { name: /spread/ }).click();
 		await projector.page.getByText("all 3 have tested").first().waitFor();
-		expect(await seriousFaults(projector.page)).toEqual([]);
-		expect(await seriousFaults(anna.page)).toEqual([]);
+		expect(await accessibilityViolations(projector.page)).toEqual([]);
+		expect(await accessibilityViolations(anna.page)).toEqual([]);
 		expect([...anna.problems, ...ben.problems, ...projector.problems]).toEqual([]);
 		await Promise.all([anna, ben, projector].map(({ page }) => page.close()));
 	});
 
 	test("a rumour that one phone starts reaches another, whose user joined by keyboard", async () => {
 		const { page, problems } = await openPage(browser, `http://127.0.0.1:${visitors}/`, { ...PHONE, colorScheme: "dark" });
-		expect(await seriousFaults(page)).toEqual([]);
-		const answered = Promise.withResolvers<void>();
-		await page.route("**/network", (route) => answered.promise.then(() => route.continue()));
+		expect(await accessibilityViolations(page)).toEqual([]);
+		const networkAnswer = Promise.withResolvers<void>();
+		await page.route("**/network", (route) => networkAnswer.promise.then(() => route.continue()));
 		await page.keyboard.press("Tab");
 		await page.keyboard.type("Dora");
 		await page.keyboard.press("Enter");
 		// A second press would start a second node.
 		expect(await page.getByRole("button", { name: "Joining" }).isDisabled()).toBe(true);
-		answered.resolve();
+		networkAnswer.resolve();
 		await page.getByText("Its neighbours:").waitFor();
 		const { page: other } = await open("Emil");
 		// The headline is about the latest broadcast, so a prime that is found meanwhile can hide the rumour.
@@ -109,7 +109,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 			await page.getByRole("heading", { name: "told you a rumour" }).waitFor({ timeout: 5_000 });
 			return true;
 		});
-		expect(await seriousFaults(page)).toEqual([]);
+		expect(await accessibilityViolations(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(PHONE.viewport.width);
 		expect(problems).toEqual([]);
 		await Promise.all([page.close(), other.close()]);

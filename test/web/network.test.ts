@@ -7,10 +7,18 @@ import { summarise } from "../../src/web/model/routine-messages.ts";
 import { longTest, readLine, readState, stageVerb } from "../../src/http/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
-const NONSENSE: readonly unknown[] = [null, 5, "x", [], [[]], {}, { peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" }];
+const INVALID_VALUES: readonly unknown[] = [
+	null,
+	5,
+	"x",
+	[],
+	[[]],
+	{},
+	{ peers: [{}], links: {}, search: [], discoveries: [7], testing: "x" },
+];
 
 describe("a node's state", () => {
-	test.each(NONSENSE)("can be invalid: %j", (raw) => {
+	test.each(INVALID_VALUES)("can be invalid: %j", (raw) => {
 		const state = readState(raw);
 		expect(state.name).toBe("0");
 		expect(state.awake).toBe(true);
@@ -51,7 +59,7 @@ describe("a node's state", () => {
 });
 
 describe("a log", () => {
-	test.each(NONSENSE)("can have invalid entries: %j", (raw) => {
+	test.each(INVALID_VALUES)("can have invalid entries: %j", (raw) => {
 		expect(readLine(raw, 5001).kind).toBe("fault");
 	});
 
@@ -76,25 +84,25 @@ describe("a log", () => {
 });
 
 describe("the network", () => {
-	const network = () => {
-		const made = new Network();
-		made.apply(
+	const createNetwork = () => {
+		const network = new Network();
+		network.apply(
 			"nodes",
 			[1, 2, 3].map((id) => ({ node: id - 1, url: `u${id}`, id })),
 		);
-		return made;
+		return network;
 	};
 
 	test("accepts any event", () => {
-		const made = new Network();
+		const network = new Network();
 		for (const event of ["nodes", "cluster", "find", "pace", "reach", "state", "message", "unheard-of"]) {
-			for (const data of [...NONSENSE, { node: 0 }, { node: -1 }, { node: "0" }]) made.apply(event, data);
+			for (const data of [...INVALID_VALUES, { node: 0 }, { node: -1 }, { node: "0" }]) network.apply(event, data);
 		}
-		expect([made.finds, made.nodes]).toEqual([[], []]);
+		expect([network.finds, network.nodes]).toEqual([[], []]);
 	});
 
 	test("has each prime once, the latest last, and each sample of the speed once", () => {
-		const made = network();
+		const network = createNetwork();
 		const find = { finder: 1, msg_id: 1, hops: [], agreed: { 1: 5 } };
 		for (const [exponent, found] of [
 			[7, 30],
@@ -102,79 +110,80 @@ describe("the network", () => {
 			[5, 20],
 			[7, 30],
 		])
-			made.apply("find", { ...find, exponent, found });
-		expect(made.finds.map(({ exponent }) => exponent)).toEqual([3, 5, 7]);
+			network.apply("find", { ...find, exponent, found });
+		expect(network.finds.map(({ exponent }) => exponent)).toEqual([3, 5, 7]);
 		const samples = [1, 2, 3].map((at) => ({ at, squarings: [1, null, "x"] }));
-		for (const some of [samples.slice(0, 2), samples]) made.apply("pace", some);
-		expect(made.speeds).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
+		for (const some of [samples.slice(0, 2), samples]) network.apply("pace", some);
+		expect(network.speeds).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
 		// The server was restarted with other nodes, so the primes of the former ones are dropped.
-		made.apply("nodes", [{ url: "http://another" }]);
-		expect([made.finds, made.speeds]).toEqual([[], []]);
+		network.apply("nodes", [{ url: "http://another" }]);
+		expect([network.finds, network.speeds]).toEqual([[], []]);
 	});
 
 	test("learns a link from either end, which end dialled, and a cut link from the cluster", () => {
-		const made = network();
-		made.apply("cluster", { cut: [[1, 3]] });
+		const network = createNetwork();
+		network.apply("cluster", { cut: [[1, 3]] });
 		for (const [index, links] of [[{ peer: 2, direction: "accepted" }], [{ peer: 1, direction: "dialled" }], []].entries()) {
-			made.apply("reach", { node: index, reachable: true });
-			made.apply("state", { node: index, state: { id: index + 1, peers: {}, links } });
+			network.apply("reach", { node: index, reachable: true });
+			network.apply("state", { node: index, state: { id: index + 1, peers: {}, links } });
 		}
-		expect(made.links).toEqual([
+		expect(network.links).toEqual([
 			{ key: "1-2", a: 1, b: 2, dialler: 2, isCut: false },
 			{ key: "1-3", a: 1, b: 3, dialler: null, isCut: true },
 		]);
-		made.apply("state", { node: 0, state: { id: 1, awake: false } });
-		expect(made.links[0]).toMatchObject({ a: 1, b: 2 });
+		network.apply("state", { node: 0, state: { id: 1, awake: false } });
+		expect(network.links[0]).toMatchObject({ a: 1, b: 2 });
 	});
 
 	test("corrects the times of a node whose clock is wrong", () => {
-		const made = network();
-		made.apply("reach", { node: 0, reachable: true });
-		made.apply("state", { node: 0, state: { id: 1, peers: { 2: 100 } }, behind: 3_600 });
-		expect(made.nodes[0]?.state?.peers.get(2)).toBe(3_700);
+		const network = createNetwork();
+		network.apply("reach", { node: 0, reachable: true });
+		network.apply("state", { node: 0, state: { id: 1, peers: { 2: 100 } }, behind: 3_600 });
+		expect(network.nodes[0]?.state?.peers.get(2)).toBe(3_700);
 	});
 
 	test("remembers when a pause ended", () => {
-		const made = network();
-		expect(made.pausedUntil).toBe(0);
-		made.apply("cluster", { is_paused: true });
-		expect(made.pausedUntil).toBe(Number.POSITIVE_INFINITY);
-		made.apply("cluster", { is_paused: false });
-		expect(made.pausedUntil).toBeCloseTo(Date.now() / 1_000, 0);
+		const network = createNetwork();
+		expect(network.pausedUntil).toBe(0);
+		network.apply("cluster", { is_paused: true });
+		expect(network.pausedUntil).toBe(Number.POSITIVE_INFINITY);
+		network.apply("cluster", { is_paused: false });
+		expect(network.pausedUntil).toBeCloseTo(Date.now() / 1_000, 0);
 	});
 
 	test("distinguishes a node that is starting from one that has stopped", () => {
-		const made = network();
-		const [node] = made.nodes;
-		const condition = () => made.conditionOf(node!);
-		made.apply("cluster", { nodes: [{ id: 1, pid: 17, starts_at: null }] });
+		const network = createNetwork();
+		const [node] = network.nodes;
+		const condition = () => network.conditionOf(node!);
+		network.apply("cluster", { nodes: [{ id: 1, pid: 17, starts_at: null }] });
 		expect(condition()).toBe("unknown");
-		made.apply("reach", { node: 0, reachable: false, reason: "refused" });
+		network.apply("reach", { node: 0, reachable: false, reason: "refused" });
 		expect(condition()).toBe("starting");
-		made.apply("state", { node: 0, state: { id: 1 } });
-		made.apply("reach", { node: 0, reachable: true });
+		network.apply("state", { node: 0, state: { id: 1 } });
+		network.apply("reach", { node: 0, reachable: true });
 		expect(condition()).toBe("awake");
-		made.apply("reach", { node: 0, reachable: false, reason: "it ended the stream" });
+		network.apply("reach", { node: 0, reachable: false, reason: "it ended the stream" });
 		expect(condition()).toBe("stopped");
-		made.apply("cluster", { nodes: [{ id: 1, pid: 18, starts_at: null }] });
+		network.apply("cluster", { nodes: [{ id: 1, pid: 18, starts_at: null }] });
 		expect(condition()).toBe("starting");
-		made.apply("cluster", { nodes: [{ id: 1, pid: null, starts_at: null, ended_at: 5 }] });
-		made.apply("reach", { node: 0, reachable: false, reason: "refused" });
+		network.apply("cluster", { nodes: [{ id: 1, pid: null, starts_at: null, ended_at: 5 }] });
+		network.apply("reach", { node: 0, reachable: false, reason: "refused" });
 		expect(condition()).toBe("stopped");
 	});
 });
 
 describe("a primality test", () => {
-	const made = (fields: object) => readState({ search: { testing: [{ exponent: 9, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
+	const stateWith = (fields: object) =>
+		readState({ search: { testing: [{ exponent: 9, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
 
 	test("is shown if it is long, including the search for factors", () => {
-		expect(longTest(made({ done: 0.1, to_go: 2 }))).toBeUndefined();
-		const long = longTest(made({ done: 0.1, to_go: 400, stage: "TF" }))!;
+		expect(longTest(stateWith({ done: 0.1, to_go: 2 }))).toBeUndefined();
+		const long = longTest(stateWith({ done: 0.1, to_go: 400, stage: "TF" }))!;
 		expect([long.done, long.to_go, stageVerb(long)]).toEqual([0.1, 400, "searches for a factor of"]);
 	});
 
-	test("of an older node has the progress of its present stage", () => {
-		expect(longTest(made({}))).toMatchObject({ done: 0.25, to_go: 30 });
+	test("of an older node has the progress of its current stage", () => {
+		expect(longTest(stateWith({}))).toMatchObject({ done: 0.25, to_go: 30 });
 	});
 });
 
@@ -207,7 +216,7 @@ describe("the strip chart of the search range", () => {
 	const strip = (bounds: readonly unknown[], counts: Readonly<Record<string, unknown>>) =>
 		readState({ search: { strip: { ...column, bounds, ...counts } } }).search.strip;
 
-	test.each(NONSENSE)("can be invalid: %j", (raw) => {
+	test.each(INVALID_VALUES)("can be invalid: %j", (raw) => {
 		expect(readState({ search: { strip: raw, leases: raw, standing: raw, gaps: raw } }).search.strip).toBeNull();
 	});
 

@@ -6,20 +6,20 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { readPageFile } from "../../src/http/page-files.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
-import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
-import { IDLE, linkTo, met, pingEntry, FakeNode } from "../http/fake-node.ts";
+import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../http/fake-node.ts";
 
 const HOSTILE = `<img src=x onerror="globalThis.pwned=1">`;
 
-/** Texts that are cut off at the edge of their picture. */
-const CUT_OFF = `[...document.querySelectorAll("main svg text")].filter((text) => {
+/** A script that lists the texts that are clipped at the edge of their picture. */
+const CLIPPED_TEXTS = `[...document.querySelectorAll("main svg text")].filter((text) => {
 	const [inner, outer] = [text, text.ownerSVGElement].map((element) => element.getBoundingClientRect());
 	return inner.left < outer.left - 1 || inner.right > outer.right + 1 || inner.bottom > outer.bottom + 1;
 }).map((text) => text.textContent)`;
 
 /** The state of a search from 100 to 100 million. */
-const SHARED = {
+const SHARED_SEARCH = {
 	frontier: 9_227,
 	tests_done: 100,
 	checks_done: 4,
@@ -46,7 +46,7 @@ const SHARED = {
 	],
 };
 
-test("the page has at most 60 KB, compressed", async () => {
+test("the page is smaller than 60 KB when compressed", async () => {
 	const read = async (file: string, isCompressed: boolean): Promise<Buffer> =>
 		Buffer.from((await readPageFile(file, isCompressed))!.body as Uint8Array);
 	const page = String(await read("", false));
@@ -76,13 +76,13 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			.and(page.locator(`[href="#${view}"]`))
 			.waitFor();
 	};
-	/** The details of a node, which are shown for one at a time. */
+	/** The card with the details of a node. Only the card of the selected node is shown. */
 	const card = (index: number) => page.locator(`#node-${index}`);
 	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
 
 	beforeAll(async () => {
 		[network, browser] = await Promise.all([startFakeNetwork({ nodes: 4, finds: 12 }), launch()]);
-		({ page, problems } = await openPage(browser, network.cluster.url));
+		({ page, problems } = await openPage(browser, network.dashboard.url));
 	});
 	afterAll(async () => {
 		await browser?.close();
@@ -100,7 +100,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			expect(await caption()).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
-			expect(network.fakes.map(({ pressed }) => pressed)).toEqual([["rumour null"], [], [], []]);
+			expect(network.fakes.map(({ commands }) => commands)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
 			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, sent it: start a rumour here");
 			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe("Robinson, received it: start a rumour here");
@@ -110,10 +110,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		test("is shown correctly in a tab that is opened later, even if it receives the rumour before the links", async () => {
 			const late = await page.context().newPage();
 			await late.addInitScript(`const listen = MessagePort.prototype.addEventListener;
-				MessagePort.prototype.addEventListener = function (type, hear) {
-					listen.call(this, type, (said) => setTimeout(hear, said.data.event === "state" ? 700 : 0, said));
+				MessagePort.prototype.addEventListener = function (type, listener) {
+					listen.call(this, type, (message) => setTimeout(listener, message.data.event === "state" ? 700 : 0, message));
 				};`);
-			await late.goto(`${network.cluster.url}/#gossip`);
+			await late.goto(`${network.dashboard.url}/#gossip`);
 			await late.locator(".score").waitFor();
 			await late.getByText("4 nodes, all well").waitFor();
 			await late.getByRole("heading", { name: "Can you stop it?" }).waitFor();
@@ -124,15 +124,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		});
 
 		test("starts again at the same node after each cut, until a node is cut off, and after each restored link", async () => {
-			network.lab.told.length = 0;
+			network.cluster.commands.length = 0;
 			await press(5002);
-			await expect.poll(() => network.fakes[1]?.pressed).toEqual(["rumour null"]);
+			await expect.poll(() => network.fakes[1]?.commands).toEqual(["rumour null"]);
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 			await cut("5001-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await cut("5002-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
-			await expect.poll(() => network.fakes[1]?.pressed.length).toBe(3);
+			await expect.poll(() => network.fakes[1]?.commands.length).toBe(3);
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
 			expect(await caption()).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
@@ -145,9 +145,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 					.or(page.getByRole("heading", { name: "Can you stop it?" }))
 					.waitFor();
 			}
-			await expect.poll(() => network.fakes[1]?.pressed.length).toBe(7);
+			await expect.poll(() => network.fakes[1]?.commands.length).toBe(7);
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
-			expect(network.lab.told).toEqual([...pairs.map((pair) => `cut ${pair}`), ...pairs.map((pair) => `mend ${pair}`)]);
+			expect(network.cluster.commands).toEqual([...pairs.map((pair) => `cut ${pair}`), ...pairs.map((pair) => `mend ${pair}`)]);
 		});
 
 		test("can be replayed, also step by step, and links can be cut by keyboard", async () => {
@@ -163,27 +163,27 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await page.getByRole("heading", { name: "4 of 4" }).waitFor();
 			await page.getByRole("button", { name: "Replay" }).click();
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-			network.lab.told.length = 0;
+			network.cluster.commands.length = 0;
 			await page.locator("[data-link]").first().focus();
 			await page.keyboard.press("ArrowRight");
 			const second = await page.evaluate<string>("document.activeElement.dataset.link");
 			await page.keyboard.press("Enter");
-			await expect.poll(() => network.lab.told).toEqual([`cut ${second.replace("-", " ")}`]);
+			await expect.poll(() => network.cluster.commands).toEqual([`cut ${second.replace("-", " ")}`]);
 			await page.keyboard.press("Enter");
-			await expect.poll(() => network.lab.told.length).toBe(2);
+			await expect.poll(() => network.cluster.commands.length).toBe(2);
 		});
 
 		test("is not missed by a node that joined later", async () => {
 			const { links } = network.fakes[0]!.current;
-			const joined = (since: number) =>
-				network.fakes[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [met(5999)] });
+			const joinAt = (since: number) =>
+				network.fakes[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [acquaintance(5999)] });
 			const later = page.locator("[data-node='5999']");
-			joined(Date.now() / 1_000 + 3_600);
+			joinAt(Date.now() / 1_000 + 3_600);
 			await later.waitFor();
 			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
 			network.fakes[0]?.set({ links, acquaintances: [] });
 			await later.waitFor({ state: "detached" });
-			joined(1);
+			joinAt(1);
 			await page.locator("[data-node='5999'][aria-label*='missed it']").waitFor();
 			network.fakes[0]?.set({ links, acquaintances: [] });
 		});
@@ -191,17 +191,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 
 	test("stops and adds nodes from the picture, also by keyboard", async () => {
 		await show("gossip");
-		const { told } = network.lab;
-		told.length = 0;
+		const { commands } = network.cluster;
+		commands.length = 0;
 		await page.getByRole("button", { name: "stops it" }).click();
 		await page.locator("[data-node='5001']").focus();
 		await page.keyboard.press("ArrowRight");
 		await page.keyboard.press("Enter");
-		await expect.poll(() => told).toEqual(["kill 5002"]);
+		await expect.poll(() => commands).toEqual(["kill 5002"]);
 		await page.getByRole("button", { name: "starts a rumour" }).click();
 		await page.getByRole("button", { name: "Add a node" }).click();
-		await expect.poll(() => told).toEqual(["kill 5002", "add"]);
-		network.lab.start(5002);
+		await expect.poll(() => commands).toEqual(["kill 5002", "add"]);
+		network.cluster.start(5002);
 	});
 
 	test("shows how a prime spread, and how many nodes have tested it", async () => {
@@ -234,19 +234,19 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator(".aside", { hasText: /Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
 		await show("nodes");
 		await card(0).locator("[data-peer='5003'].stale").waitFor();
-		fake?.set({ peers: { 5002: Date.now() / 1_000 }, acquaintances: [met(5003, { evicted: Date.now() / 1_000 })] });
+		fake?.set({ peers: { 5002: Date.now() / 1_000 }, acquaintances: [acquaintance(5003, { evicted: Date.now() / 1_000 })] });
 		await card(0).locator("[data-gone='5003'] s", { hasText: "Riesel" }).waitFor();
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel .* dropped it/ }).waitFor();
 		await show("nodes");
-		fake?.set({ peers: {}, acquaintances: [met(5002), met(5003)] });
+		fake?.set({ peers: {}, acquaintances: [acquaintance(5002), acquaintance(5003)] });
 		await card(0).getByText("none yet").waitFor();
 		expect(await card(0).locator("[data-gone]").count()).toBe(0);
 	});
 
 	test("reports a false claim", async () => {
 		const faults = [{ error: "false-claim 11", count: 1, last: Date.now() / 1_000 }];
-		for (const fake of network.fakes.slice(0, 3)) fake.set({ acquaintances: [met(5999, { faults })] });
+		for (const fake of network.fakes.slice(0, 3)) fake.set({ acquaintances: [acquaintance(5999, { faults })] });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /5999 claims .*minus 1 is prime.* 3 nodes tested it/ }).waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
@@ -257,7 +257,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			{ error: "bad-field ttl", count: 3, last: 1 },
 			{ error: "not-json", count: 1, last: 2 },
 		];
-		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [linkTo(5999)], acquaintances: [met(5999, { faults })] });
+		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [linkTo(5999)], acquaintances: [acquaintance(5999, { faults })] });
 		await show("nodes");
 		await open(5999);
 		const foreign = page.locator("#foreign-5999");
@@ -275,7 +275,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
-		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [], acquaintances: [met(5999, { evicted: 1 })] });
+		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
 		await foreign.getByText("gone", { exact: true }).waitFor();
 		await foreign.getByText("nobody; evicted by Cole and Robinson").waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
@@ -283,14 +283,14 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 
 	test("pauses the network, and lets messages arrive step by step", async () => {
 		await show("gossip");
-		const { told } = network.lab;
-		told.length = 0;
+		const { commands } = network.cluster;
+		commands.length = 0;
 		await page.getByRole("button", { name: "Hold all messages" }).click();
-		network.lab.set({ under_way: 6 });
+		network.cluster.set({ under_way: 6 });
 		await page.locator(".health", { hasText: "all messages held" }).waitFor();
 		await page.getByRole("button", { name: "Deliver held" }).click();
 		await page.getByRole("button", { name: "Resume" }).click();
-		await expect.poll(() => told).toEqual(["pause", "step", "resume"]);
+		await expect.poll(() => commands).toEqual(["pause", "step", "resume"]);
 	});
 
 	describe("a log", () => {
@@ -333,7 +333,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	test("shows the progress of a search: next result, latest prime, and what is open, idle and disputed", async () => {
 		const [one, two] = network.fakes;
 		const running = { exponent: 77_232_917, iteration: 4_000, iterations: 8_000, ms_per_iteration: 1, eta: 4, purpose: "search" as const };
-		one?.set({ search: { ...IDLE, ...SHARED, to: 99_999_999, testing: [{ ...running, stage: "P-1", done: 0.0625, to_go: 345_600 }] } });
+		one?.set({
+			search: { ...IDLE, ...SHARED_SEARCH, to: 99_999_999, testing: [{ ...running, stage: "P-1", done: 0.0625, to_go: 345_600 }] },
+		});
 		for (const other of network.fakes.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
 		two?.sleep();
 		await show("search");
@@ -345,9 +347,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const progress = await page.locator("dl.progress").innerText();
 		for (const fact of ["9,227", "99,999,999", "42", "2, being retested"]) expect(progress).toContain(fact);
 		await expect.poll(() => page.locator(".strip circle.prime-mark").count()).toBe(1);
-		const words = await page.locator(".strip .sr-only").innerText();
-		expect(words).toContain("100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed");
-		expect(words).toMatch(/below 9,227.* Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
+		const description = await page.locator(".strip .sr-only").innerText();
+		expect(description).toContain("100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed");
+		expect(description).toMatch(/below 9,227.* Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
 		two?.wakeUp();
 	});
 
@@ -361,7 +363,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await expect.poll(() => card(0).locator(".own-key code").innerText()).toBe("key-of-5");
 	});
 
-	test("has no serious accessibility fault, and fits every screen, in light and dark mode", async () => {
+	test("has no serious accessibility violation, and fits every screen, in light and dark mode", async () => {
 		network.fakes[1]?.set({ name: "a-name-without-any-end-".repeat(10), awake: false });
 		await show("gossip");
 		await page.locator("[data-node='5002']", { hasText: "asleep" }).waitFor();
@@ -371,14 +373,14 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 				await show(view);
 				// Light and dark mode differ only in colours.
 				const rules = colorScheme === "dark" ? ["color-contrast"] : undefined;
-				expect(await seriousFaults(page, rules), `${view}, ${colorScheme}`).toEqual([]);
+				expect(await accessibilityViolations(page, rules), `${view}, ${colorScheme}`).toEqual([]);
 				if (colorScheme === "dark") continue;
 				for (const width of [360, 980, 2_200, 1_280]) {
 					await page.setViewportSize({ width, height: 900 });
 					await expect
 						.poll(() => page.evaluate("document.documentElement.scrollWidth"), { message: `${view} in ${width}` })
 						.toBeLessThanOrEqual(width);
-					await expect.poll(() => page.evaluate(CUT_OFF), { timeout: 5_000, message: `${view} in ${width}` }).toEqual([]);
+					await expect.poll(() => page.evaluate(CLIPPED_TEXTS), { timeout: 5_000, message: `${view} in ${width}` }).toEqual([]);
 				}
 			}
 		}
@@ -416,11 +418,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const greeting = { ...copy, ttl: 0, timestamp: found + 1 };
 		small.fakes[1]?.log({ ...pingEntry(0, 5002, 5001, false), ...greeting });
 		small.fakes[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
-		await page.goto(small.cluster.url);
+		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		await page.locator(".space-time text", { hasText: "5999" }).waitFor();
-		expect(await page.evaluate(CUT_OFF)).toEqual([]);
+		expect(await page.evaluate(CLIPPED_TEXTS)).toEqual([]);
 		await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(6);
 		await small.close();
 	});
@@ -434,7 +436,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5004, data: 3, ttl: 0, timestamp: now - 19.9 };
 		for (const other of others) other.log({ ...pingEntry(0, 5004, 5004, true), ...copy });
 		for (const fake of small.fakes) fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
-		await page.goto(small.cluster.url);
+		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await page.getByRole("button", { name: /^How .*power of 5.* spread/ }).click();
 		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
@@ -443,14 +445,14 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
 		await show("search");
 		await page.getByRole("heading", { name: "12 results per second" }).waitFor();
-		small.fakes[0]?.set({ acquaintances: [met(77)], links: [linkTo(77)] });
+		small.fakes[0]?.set({ acquaintances: [acquaintance(77)], links: [linkTo(77)] });
 		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
 		small.fakes[1]?.set({ search: { ...IDLE, workers: 0 } });
 		await page.getByText("Robinson does not search").waitFor();
 		await small.close();
 	});
 
-	test("recovers when a node or the server was away, and shows no line twice", async () => {
+	test("recovers after a node or the server was down, and shows no line twice", async () => {
 		const [port, nodePort] = [await freePorts(), await freePorts()];
 		const fake = new FakeNode(5001, { name: "Cole" });
 		const serveNode = () => startNodeHttp({ host: "127.0.0.1", port: nodePort, view: fake, control: fake });

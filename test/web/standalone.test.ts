@@ -1,4 +1,4 @@
-// The page without a server, written by its command and opened from the disk. Its nodes run in virtual time, so the same address always shows the same.
+// The page without a server, written by its command and opened from the disk. Its nodes run in virtual time, so a given URL always gives the same result.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import { launch, noBrowser, openPage, seriousFaults } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-standalone-"));
 const file = join(folder, "gossip.html");
@@ -33,9 +33,9 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 	let problems: string[];
 	const caption = () => page.locator(".caption").innerText();
 	const heading = (name: string) => page.getByRole("heading", { name }).waitFor();
-	const openAt = async (address: string) => {
+	const openAt = async (fragment: string) => {
 		await page.goto("about:blank");
-		await page.goto(`${pathToFileURL(file).href}${address}`);
+		await page.goto(`${pathToFileURL(file).href}${fragment}`);
 	};
 
 	beforeAll(async () => {
@@ -44,10 +44,10 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 	});
 	afterAll(() => browser?.close());
 
-	test("starts a rumour, and has no serious accessibility fault", async () => {
+	test("starts a rumour, and has no serious accessibility violation", async () => {
 		await heading("Can you stop it?");
 		expect(await caption()).toMatch(/all 12 nodes in \d+ ms\. .*25 messages; 14 .*duplicates/);
-		expect(await seriousFaults(page)).toEqual([]);
+		expect(await accessibilityViolations(page)).toEqual([]);
 	});
 
 	test("says that it needs JavaScript if the browser runs none", async () => {
@@ -66,7 +66,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		expect(await page.locator(".score").innerText()).toContain("0 new");
 	});
 
-	test("takes cut links and the originator from its address; a node that is cut off opens a new link", async () => {
+	test("takes cut links and the originator from its URL; a node that is cut off opens a new link", async () => {
 		await openAt("#cut=5002-5009,5008-5009,5009-5010&starter=5004");
 		await heading("Nelson is cut off");
 		expect(await caption()).toMatch(/minimum.* 816 ways .* 3 links, 12 /);
@@ -84,10 +84,10 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 
 	test.each(["#nodes=3", "#nodes=200&links=4", "#nodes=nonsense&links=-1&cut=x,5001-9999&starter=7"])(
 		"runs the network of %s",
-		async (address) => {
-			await openAt(address);
+		async (fragment) => {
+			await openAt(fragment);
 			await heading("Can you stop it?");
-			const nodes = /nodes=(\d+)/.exec(address)?.[1] ?? "12";
+			const nodes = /nodes=(\d+)/.exec(fragment)?.[1] ?? "12";
 			expect(await caption()).toContain(`all ${nodes} nodes`);
 			expect(problems).toEqual([]);
 		},

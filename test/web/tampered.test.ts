@@ -11,11 +11,11 @@ import { until } from "../end-to-end/until.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
 import { serveTampered } from "./tampered-page.ts";
 
-/** Answers at once: a tenth of the numbers are prime, the others have a random residue. The true primes 2^4253 - 1 and 2^4423 - 1 are not among the primes. */
+/** Answers at once: it calls a tenth of the numbers prime, but not the true primes 2^4253 - 1 and 2^4423 - 1, and gives the others a random residue. */
 const TAMPERED = `
 const listen = addEventListener;
-globalThis.addEventListener = (type, take) => listen(type, (event) => {
-	if (event.data?.type !== "test") return take(event);
+globalThis.addEventListener = (type, listener) => listen(type, (event) => {
+	if (event.data?.type !== "test") return listener(event);
 	const { exponent } = event.data;
 	const prime = exponent % 11 === 3;
 	const res64 = prime ? "0".repeat(16) : crypto.randomUUID().slice(0, 8).toUpperCase() + "00000001";
@@ -28,8 +28,8 @@ test.skipIf(noBrowser !== null)(
 	async () => {
 		const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
 		const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
-		const ports = { "base-port": first, http, visitors, from: 4_200, to: 6_000, nodes: 2, nice: 0, "data-dir": folder };
-		const cluster = new DaemonProcess(["cluster", ...Object.entries(ports).map(([name, value]) => `--${name}=${value}`)]);
+		const options = { "base-port": first, http, visitors, from: 4_200, to: 6_000, nodes: 2, nice: 0, "data-dir": folder };
+		const cluster = new DaemonProcess(["cluster", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
 		const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
 		const states = (): Promise<NodeState[]> =>
 			Promise.all(

@@ -13,26 +13,26 @@ import { verdictsOf } from "../../../src/web/exercise/rules.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage } from "../../web/browser.ts";
-import { judged } from "./judged.ts";
+import { runJudge } from "./run-judge.ts";
 
 const bed = new TestBed();
 const folder = bed.folder();
 const DAEMON = [process.execPath, CLI, "run", "--port", "{port}", "--peers", "{peers}", "--data-dir", "{folder}", "--search", "alone"];
 
-const tried = (["js", "py"] as const).flatMap((language) => {
+const CASES = (["js", "py"] as const).flatMap((language) => {
 	const { start, mistakes } = FUNCTIONS[language];
 	const wrong = mistakes
 		.map(([name], index) => [language, name, withMistake(language, index)] as const)
 		.filter(([, name]) => name !== "never ends");
-	const renumbers =
+	const mixesUpIds =
 		language === "js"
 			? solutionOf(language).replace("ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id")
 			: solutionOf(language).replace("RECEIVED_MESSAGES.add((msg_originator, msg_id))", "RECEIVED_MESSAGES.add((msg_originator, 0))");
 	const all = [
-		[language, "has holes", start],
-		[language, "is right", solutionOf(language)],
+		[language, "has gaps", start],
+		[language, "is correct", solutionOf(language)],
 		...wrong,
-		[language, "mixes up ids", renumbers],
+		[language, "mixes up ids", mixesUpIds],
 	] as const;
 	// Each takes half a minute over TCP. Set GIMPS_ALL_FUNCTIONS to try them all.
 	if (process.env["GIMPS_ALL_FUNCTIONS"] !== undefined) return all;
@@ -54,7 +54,7 @@ describe.skipIf(noBrowser !== null)("page and judge agree on a function that", (
 		await bed.close();
 	});
 
-	async function ticked(language: Language, code: string): Promise<boolean[]> {
+	async function passedRules(language: Language, code: string): Promise<boolean[]> {
 		await page.getByRole("button", { name: language === "js" ? "JavaScript" : "Python" }).click();
 		await page.getByRole("textbox", { name: "respond" }).fill(code);
 		await page.locator("main[aria-busy=false]").waitFor();
@@ -62,16 +62,16 @@ describe.skipIf(noBrowser !== null)("page and judge agree on a function that", (
 		return Promise.all(boxes.map((box) => box.isChecked()));
 	}
 
-	test.each(tried)("%s: %s", async (language, name, code) => {
+	test.each(CASES)("%s: %s", async (language, name, code) => {
 		const file = join(folder, `${name.replaceAll(" ", "-")}.${language === "js" ? "mjs" : "py"}`);
 		writeFileSync(file, code);
-		const { checks } = await judged(bed, [...DAEMON, "--respond", file], ["--level", "5"]);
+		const { checks } = await runJudge(bed, [...DAEMON, "--respond", file], ["--level", "5"]);
 		const outcomes = checks.map(({ id, outcome }): [CheckId, SimulatedOutcome] => [
 			id,
 			{ id: 0, outcome: outcome === "failed" ? { is: outcome, reason: "", conversation: [] } : ({ is: outcome, reason: "" } as const) },
 		]);
-		const holds = verdictsOf(new Map(outcomes)).map(({ status: standing }) => standing === "holds");
-		expect(await ticked(language, code)).toEqual(holds);
-		expect(holds.every(Boolean)).toBe(name === "is right");
+		const holds = verdictsOf(new Map(outcomes)).map(({ status }) => status === "holds");
+		expect(await passedRules(language, code)).toEqual(holds);
+		expect(holds.every(Boolean)).toBe(name === "is correct");
 	});
 });

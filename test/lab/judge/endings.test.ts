@@ -1,4 +1,4 @@
-// The judge ends whatever the node does, leaves no process behind, and explains what went wrong.
+// The judge finishes no matter what the node does, leaves no process behind, and explains what went wrong.
 import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { TRIALS } from "../../../src/lab/judge/checks.ts";
@@ -6,13 +6,13 @@ import { TestBed } from "../../end-to-end/test-bed.ts";
 import { descendants, HAS_PROC, isAlive } from "../../end-to-end/process-tree.ts";
 import { until } from "../../end-to-end/until.ts";
 import { isLong } from "../../long.ts";
-import { failures, fileHere, judged, QUICK_PERIODS } from "./judged.ts";
+import { failures, localPath, runJudge, QUICK_PERIODS } from "./run-judge.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
 
 /** Counts the processes that have this mark among their arguments, without the judge itself. */
-function marked(mark: string): number {
+function countMarked(mark: string): number {
 	const commands = readdirSync("/proc").flatMap((name) => {
 		try {
 			return /^\d+$/.test(name) ? [readFileSync(`/proc/${name}/cmdline`, "utf8").split("\0")] : [];
@@ -20,7 +20,7 @@ function marked(mark: string): number {
 			return [];
 		}
 	});
-	return commands.filter((words) => words.includes(mark) && !words.includes("judge")).length;
+	return commands.filter((args) => args.includes(mark) && !args.includes("judge")).length;
 }
 
 /** Accepts connections, and never reads or sends anything. It and its child, which does nothing, ignore SIGTERM. */
@@ -35,23 +35,23 @@ if (process.argv[1] !== "child") {
 describe("a node that hangs", { tags: "long" }, () => {
 	test.skipIf(!HAS_PROC)("is tested to the end, and then killed with its children", async () => {
 		const mark = `mark-${Math.random()}`;
-		const report = await judged(bed, [process.execPath, "-e", HANGS, "{port}", mark], ["--level", "1"]);
+		const report = await runJudge(bed, [process.execPath, "-e", HANGS, "{port}", mark], ["--level", "1"]);
 		expect(failures(report)).toHaveProperty("pong");
-		await until("they are gone", () => marked(mark) === 0);
+		await until("they are gone", () => countMarked(mark) === 0);
 	});
 
 	test.skipIf(!HAS_PROC)("is killed when the judge is interrupted", async () => {
 		const mark = `mark-${Math.random()}`;
 		const judge = bed.run(["judge", "--", process.execPath, "-e", HANGS, "{port}", mark], { env: QUICK_PERIODS });
-		await until("nodes run", () => marked(mark) > 10);
+		await until("nodes run", () => countMarked(mark) > 10);
 		expect(await judge.end("SIGINT")).toMatchObject({ code: 130 });
-		await until("they are gone", () => marked(mark) === 0);
+		await until("they are gone", () => countMarked(mark) === 0);
 	});
 });
 
 describe("judge --network", () => {
 	test.skipIf(!HAS_PROC)("ends with all of its nodes on Ctrl-C", async () => {
-		const node = [process.execPath, fileHere("../programs/flood-node.js"), "{port}", "{peers}"];
+		const node = [process.execPath, localPath("../programs/flood-node.js"), "{port}", "{peers}"];
 		const judge = bed.run(["judge", "--network", "--", ...node]);
 		const nodes = await until("all nodes run", () => {
 			const started = descendants(judge.pid);
@@ -71,8 +71,8 @@ describe("judge --network", () => {
 
 test.concurrent("if a node cannot be started, or ends at once, no check is reached", async () => {
 	const [missing, ending] = await Promise.all([
-		judged(bed, ["/nowhere/node"], ["--level", "1"]),
-		judged(bed, [process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"], ["--level", "1"]),
+		runJudge(bed, ["/nowhere/node"], ["--level", "1"]),
+		runJudge(bed, [process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"], ["--level", "1"]),
 	]);
 	expect(failures(missing, "not reached")["pong"]).toMatch(/could not be started.*ENOENT/);
 	expect(failures(ending, "not reached")["pong"]).toBe("the node ended with exit code 3");
@@ -95,17 +95,17 @@ test.concurrent.each([
 	["", "", /^no PONG within 3 s: .*newline/],
 	["\uFEFF", "\n", /^no PONG within 3 s: a byte-order mark/],
 	["POST / HTTP/1.1\r\n\r\n", "", /^no PONG within 3 s: it speaks HTTP/],
-])("the reason names a common mistake: a message between %j and %j", async (before, after, says) => {
-	const report = await judged(bed, [process.execPath, "-e", ANSWERS, "{port}", before, after, "0"], ["--level", "1"]);
-	expect(failures(report)["pong"]).toMatch(says);
+])("the reason names a common mistake: a message between %j and %j", async (before, after, expected) => {
+	const report = await runJudge(bed, [process.execPath, "-e", ANSWERS, "{port}", before, after, "0"], ["--level", "1"]);
+	expect(failures(report)["pong"]).toMatch(expected);
 });
 
 test.concurrent("a node may take long to start, within the limit", async () => {
 	// After 20 s the judge reports that it is waiting.
 	const node = [process.execPath, "-e", ANSWERS, "{port}", "", "\n", isLong ? "22000" : "6000"];
 	const [late, tooLate] = await Promise.all([
-		judged(bed, node, ["--level", "1"]),
-		judged(bed, node, ["--level", "1", "--start-within", "2"]),
+		runJudge(bed, node, ["--level", "1"]),
+		runJudge(bed, node, ["--level", "1", "--start-within", "2"]),
 	]);
 	expect(late).toMatchObject({ passed: true, code: 0 });
 	expect(failures(tooLate, "not reached")["pong"]).toMatch(/^nothing listens on port \d+ after 2 s; \{port\}/);
@@ -127,7 +127,7 @@ require("node:net").createServer((link) => {
 
 test.concurrent("--check runs a single check, and that check detects a node that freezes on an unknown message type", async () => {
 	const node = [process.execPath, "-e", FREEZES, "{port}"];
-	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => judged(bed, node, ["--check", id])));
+	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => runJudge(bed, node, ["--check", id])));
 	expect(pong).toMatchObject({ passed: true, code: 0, checks: [{ id: "pong", outcome: "passed" }] });
 	expect(unknown).toMatchObject({ passed: false, code: 1, checks: [{ id: "unknown-type", outcome: "failed", reason: "1 PING, 0 PONGs" }] });
 	expect(unknown!.checks[0]!.conversation?.some(({ text }) => text.includes('{"msg_type":"",'))).toBe(true);
@@ -142,7 +142,7 @@ require("node:net").createServer((link) => {
 }).listen(port, "127.0.0.1");`;
 
 test.concurrent("if a msg_id decreases, the report shows the two messages between which it does", { tags: "long" }, async () => {
-	const { checks } = await judged(bed, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
+	const { checks } = await runJudge(bed, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
 	const { reason, conversation = [] } = checks.find(({ id }) => id === "counter")!;
 	expect(reason).toBe("msg_id 1 comes after 6");
 	expect(conversation.map(({ text }) => JSON.parse(text).msg_id)).toEqual([6, 1]);
@@ -163,8 +163,8 @@ test.concurrent("the text report shows each level, the messages that prove a fai
 });
 
 test("each check belongs to one trial only: otherwise one that ends first would report it as not reached", () => {
-	const held = Object.values(TRIALS).flatMap((checks) => Object.keys(checks));
-	expect(held).toEqual([...new Set(held)]);
+	const checkIds = Object.values(TRIALS).flatMap((checks) => Object.keys(checks));
+	expect(checkIds).toEqual([...new Set(checkIds)]);
 });
 
 test.each([
@@ -173,9 +173,9 @@ test.each([
 	[["judge", "--check", "redails", "--", "node"], /--check: must be redials, not "redails"/],
 	[["judge", "--", "node", "node.js", "-encodedCommand", "cABvAHIAdAA="], /PowerShell has replaced the braces: write them in quotes/],
 	[["status", "--", "node"], /unknown argument node after --/],
-])("wrong usage gives one line: %j", async (args, says) => {
+])("wrong usage gives one line: %j", async (args, expected) => {
 	const judge = bed.run(args);
 	expect(await judge.ended).toMatchObject({ code: 2 });
-	expect(judge.stderr).toMatch(says);
+	expect(judge.stderr).toMatch(expected);
 	expect(judge.stdout).toBe("");
 });

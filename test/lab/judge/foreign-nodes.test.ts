@@ -1,10 +1,10 @@
 /** @module-tag long */
-// Nodes in other languages: the judge passes the course's solutions, and reports each planted mistake at the check for it.
+// Nodes in other languages: the judge passes the course's solutions, and reports each deliberate mistake in nodes/ at the checks that cover it.
 import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
-import { failures, fileHere, judged } from "./judged.ts";
+import { failures, localPath, runJudge } from "./run-judge.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: nodes in Python, because python3 is not installed\n");
@@ -15,22 +15,22 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 test.concurrent("the solution in JavaScript passes all levels", async () => {
-	const report = await judged(bed, [process.execPath, fileHere("solutions/node.js"), "{port}", "{peers}"], ["--level", "7"]);
+	const report = await runJudge(bed, [process.execPath, localPath("solutions/node.js"), "{port}", "{peers}"], ["--level", "7"]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
 inPython("the solution in Python passes all levels", async () => {
-	const report = await judged(bed, ["python3", fileHere("solutions/node.py"), "{port}", "{peers}"], ["--level", "7"]);
+	const report = await runJudge(bed, ["python3", localPath("solutions/node.py"), "{port}", "{peers}"], ["--level", "7"]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
 inPython("a prime that was announced before the second peer joined is not a mistake", async () => {
-	const report = await judged(bed, ["python3", fileHere("nodes/finds-early.py"), "{port}", "{peers}"]);
+	const report = await runJudge(bed, ["python3", localPath("nodes/finds-early.py"), "{port}", "{peers}"]);
 	expect(failures(report)).toEqual({});
 });
 
 inPython("a copy to a new peer whose PING was read before the PRIME is not a mistake", async () => {
-	const report = await judged(bed, ["python3", fileHere("nodes/reads-in-turn.py"), "{port}", "{peers}"], ["--level", "4"]);
+	const report = await runJudge(bed, ["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"], ["--level", "4"]);
 	expect(failures(report)).toEqual({});
 });
 
@@ -45,7 +45,7 @@ const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonl
 ];
 
 inPython.each(MISTAKES)("the judge finds the mistake %s", async (name, level, breaks) => {
-	const report = await judged(bed, ["python3", fileHere(`nodes/${name}.py`), "{port}", "{peers}"], ["--level", String(level)]);
+	const report = await runJudge(bed, ["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"], ["--level", String(level)]);
 	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));
 	for (const { outcome, conversation } of report.checks) if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
 	expect(report).toMatchObject({ passed: false, code: 1 });

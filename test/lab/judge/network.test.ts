@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
 
-const fileHere = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+const localPath = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 async function levelsOf(
 	command: readonly string[],
@@ -15,13 +15,13 @@ async function levelsOf(
 }
 
 test("a node with few links and lazy push reaches all targets", async () => {
-	const { code, levels } = await levelsOf(["python3", fileHere("solutions/lazy-node.py"), "{port}", "{peers}"]);
+	const { code, levels } = await levelsOf(["python3", localPath("solutions/lazy-node.py"), "{port}", "{peers}"]);
 	expect(levels.filter(({ passed }) => !passed)).toEqual([]);
 	expect(code).toBe(0);
 });
 
 test("flooding reaches all nodes, with too many messages", async () => {
-	const { code, levels } = await levelsOf([process.execPath, fileHere("../programs/flood-node.js"), "{port}", "{peers}"]);
+	const { code, levels } = await levelsOf([process.execPath, localPath("../programs/flood-node.js"), "{port}", "{peers}"]);
 	expect(levels[0]).toMatchObject({ level: 8, passed: true });
 	// The first node sends 24 messages, and each of the 24 others forwards it to 23.
 	expect(levels[2]).toMatchObject({ level: 10, passed: false, yours: "23.0" });

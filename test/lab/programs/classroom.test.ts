@@ -41,14 +41,15 @@ async function openClass(before = 10, whileStarting?: (opened: Classroom) => Pro
 	return opened;
 }
 
-async function enter(
+/** Joins the class as a student. `key` identifies the student's machine. */
+async function joinClass(
 	name: string,
 	key: string,
-	earlier?: number,
+	previousId?: number,
 ): Promise<{ readonly id: number; readonly sendToClass: (message: StudentMessage) => void; readonly leave: () => Promise<unknown> }> {
 	const socket = connect(port, "127.0.0.1");
 	sockets.push(socket);
-	sendMessage(socket, { type: "joins", name, key, ...(earlier && { id: earlier }) });
+	sendMessage(socket, { type: "joins", name, key, ...(previousId && { id: previousId }) });
 	const [line] = (await once(socket, "data")) as [Buffer];
 	const { id } = JSON.parse(line.toString().split("\n")[0]!) as { readonly id: number };
 	const leave = async (): Promise<unknown> => {
@@ -70,27 +71,27 @@ afterEach(async () => {
 });
 
 test("two students with the same name keep their ids when they return in another order, even after the teacher's program restarts", async () => {
-	const [one, other] = [await enter("ben", "machine 1"), await enter("ben", "machine 2")];
+	const [one, other] = [await joinClass("ben", "machine 1"), await joinClass("ben", "machine 2")];
 	expect([one.id, other.id]).toEqual([11, 12]);
 	expect(classroom.students.map(({ name }) => name)).toEqual(["ben", "ben 2"]);
 	await Promise.all([one.leave(), other.leave()]);
-	expect((await enter("ben", "machine 2")).id).toBe(12);
-	expect((await enter("ben", "machine 1")).id).toBe(11);
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+	expect((await joinClass("ben", "machine 1")).id).toBe(11);
 	await classroom.close();
 	classroom = await openClass();
-	expect((await enter("ben", "machine 2")).id).toBe(12);
-	expect((await enter("anna", "machine 3")).id).toBe(13);
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+	expect((await joinClass("anna", "machine 3")).id).toBe(13);
 });
 
 test("two programs of one student get their own ids back after a disconnection", async () => {
-	const [one, other] = [await enter("ben", "machine 1"), await enter("ben", "machine 1")];
+	const [one, other] = [await joinClass("ben", "machine 1"), await joinClass("ben", "machine 1")];
 	await Promise.all([one.leave(), other.leave()]);
-	expect((await enter("ben", "machine 1", other.id)).id).toBe(other.id);
-	expect((await enter("ben", "machine 1", one.id)).id).toBe(one.id);
+	expect((await joinClass("ben", "machine 1", other.id)).id).toBe(other.id);
+	expect((await joinClass("ben", "machine 1", one.id)).id).toBe(one.id);
 });
 
 test("two programs of one student who wait for the teacher's program get different ids", async () => {
-	await enter("ben", "machine 1");
+	await joinClass("ben", "machine 1");
 	await classroom.close();
 	const programs = [duplexPair(), duplexPair()];
 	classroom = await openClass(10, async (opened) => {
@@ -98,7 +99,7 @@ test("two programs of one student who wait for the teacher's program get differe
 			opened.accept(other);
 			sendMessage(own, { type: "joins", name: "ben", key: "machine 1" });
 		}
-		// Until the class has read both messages.
+		// Waits until the class has read both messages.
 		await setImmediate();
 	});
 	const answers = await Promise.all(programs.map(async ([own]) => JSON.parse(String(await once(own, "data")).split("\n")[0]!)));
@@ -110,17 +111,17 @@ test("two programs of one student who wait for the teacher's program get differe
 });
 
 test("a class with other ports gives the students of an earlier one new ids, and keeps their levels", async () => {
-	const { sendToClass } = await enter("anna", "machine 1");
+	const { sendToClass } = await joinClass("anna", "machine 1");
 	sendToClass({ type: "passes", level: 3 });
 	await until("she was judged", () => classroom.students[0]?.level === 3);
 	await classroom.close();
 	classroom = await openClass(50);
-	expect((await enter("anna", "machine 1")).id).toBe(51);
+	expect((await joinClass("anna", "machine 1")).id).toBe(51);
 	expect(classroom.students).toMatchObject([{ id: 51, name: "anna", level: 3 }]);
 });
 
 test("the page shows why a student has no level yet", async () => {
-	const { id, sendToClass } = await enter("anna", "machine 1");
+	const { id, sendToClass } = await joinClass("anna", "machine 1");
 	const shown = () => classroom.students.find((student) => student.id === id);
 	expect(shown()).toMatchObject({ level: 0, condition: "starting", since: expect.any(Number) });
 	sendToClass({ type: "listens", isJudged: true });
@@ -161,7 +162,7 @@ test.each([
 });
 
 test("a student who has corrected the function is no longer shown as crashed, even after a restart", async () => {
-	const { sendToClass } = await enter("anna", "machine 1");
+	const { sendToClass } = await joinClass("anna", "machine 1");
 	sendToClass({ type: "ends", words: "the function never ends" });
 	sendToClass({ type: "listens", isJudged: true });
 	sendToClass({ type: "passes", level: 7, next: "" });
@@ -172,7 +173,7 @@ test("a student who has corrected the function is no longer shown as crashed, ev
 });
 
 test("the table of results has a student's primes without test broadcasts, and a name in it cannot become a formula", async () => {
-	const { sendToClass } = await enter('=1+1, "x"', "machine 1");
+	const { sendToClass } = await joinClass('=1+1, "x"', "machine 1");
 	sendToClass({ type: "passes", level: 2, next: "" });
 	await until("she was judged", () => classroom.students[0]?.level === 2);
 	const find = { finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] };
@@ -186,16 +187,16 @@ test("the table of results has a student's primes without test broadcasts, and a
 });
 
 test("if many connections never ask to join, the oldest are closed, and students can still join", async () => {
-	const { id } = await enter("anna", "machine 1");
+	const { id } = await joinClass("anna", "machine 1");
 	let closed = 0;
 	for (let count = 0; count < 200; count++) sockets.push(connect(port, "127.0.0.1").on("close", () => closed++));
 	await until("the oldest ones are closed", () => closed === 200 - 128);
-	expect((await enter("ben", "machine 2")).id).toBe(id + 1);
+	expect((await joinClass("ben", "machine 2")).id).toBe(id + 1);
 	expect(classroom.students.map(({ condition }) => condition)).toEqual(["starting", "starting"]);
 });
 
 test("the teacher's program cannot start the node of a student who has left", async () => {
-	const { id, leave } = await enter("anna", "machine 1");
+	const { id, leave } = await joinClass("anna", "machine 1");
 	await leave();
 	const program: Program = classroom.start(id, [], {})!;
 	expect(await program.listening).toBe(false);
@@ -203,7 +204,7 @@ test("the teacher's program cannot start the node of a student who has left", as
 });
 
 test("a reported level above the judge's highest counts as the highest", async () => {
-	const { sendToClass } = await enter("ben", "machine 1");
+	const { sendToClass } = await joinClass("ben", "machine 1");
 	sendToClass({ type: "passes", level: 1_000 });
 	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
 	expect(classroom.students[0]?.level).toBe(11);

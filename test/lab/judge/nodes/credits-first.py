@@ -1,5 +1,5 @@
 """Credits the first node that announced a prime, even if another one has the lower id."""
-from planted import Node, main
+from correct_node import Node, main
 
 
 class CreditsFirst(Node):

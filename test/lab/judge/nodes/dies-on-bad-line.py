@@ -1,7 +1,7 @@
 """Assumes that every line is JSON."""
 import json
 
-from planted import Node, main
+from correct_node import Node, main
 
 
 class DiesOnBadLine(Node):

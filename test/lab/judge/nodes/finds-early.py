@@ -1,5 +1,5 @@
 """Not a mistake: announces its first prime as soon as one peer is there, before a second one can have joined."""
-from planted import Node, main
+from correct_node import Node, main
 
 
 class FindsEarly(Node):

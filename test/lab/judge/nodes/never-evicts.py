@@ -1,5 +1,5 @@
 """Never evicts a peer."""
-from planted import Node, main
+from correct_node import Node, main
 
 
 class NeverEvicts(Node):

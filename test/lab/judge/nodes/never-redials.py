@@ -1,5 +1,5 @@
 """Connects to each peer once, and never again."""
-from planted import Node, main
+from correct_node import Node, main
 
 
 class NeverRedials(Node):

@@ -2,7 +2,7 @@
 import selectors
 import time
 
-from planted import Node, main
+from correct_node import Node, main
 
 LATE = 0.1
 

@@ -1,5 +1,5 @@
 """Forwards a PRIME with an unchanged ttl."""
-from planted import Node, main
+from correct_node import Node, main
 
 
 class SameTtl(Node):

@@ -1,7 +1,7 @@
 """Tests each claim, however long that takes."""
-from planted import main
+from correct_node import main
 
-import node  # planted.py says where it is
+import node  # correct_node.py has added its folder to sys.path
 
-node.TESTABLE = node.LARGEST
+node.MAX_TESTABLE = node.MAX_SAFE_INTEGER
 main()

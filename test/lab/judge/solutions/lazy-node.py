@@ -2,8 +2,8 @@
 import json, random, socket, sys, threading, time
 me, peers0 = int(sys.argv[1]), [int(p) for p in sys.argv[2].split(",") if p] if len(sys.argv) > 2 else []
 lock, count = threading.RLock(), 0
-links, heard, seen, addresses = {}, {}, {}, set(peers0)
-FEW = 3
+links, last_seen, seen, addresses = {}, {}, {}, set(peers0)
+WANTED_LINKS = 3
 def new(kind, ttl=0, data=None, **more):
     global count
     with lock: count += 1; n = count
@@ -12,7 +12,7 @@ def send(sock, m):
     try: sock.sendall((json.dumps(m) + "\n").encode())
     except OSError: pass
 def ping(): return new("PING", news=[list(k) for k, v in list(seen.items())[-20:] if v])
-def talk(sock):
+def read_link(sock):
     peer = None
     try:
         for line in sock.makefile("rb"):
@@ -23,7 +23,7 @@ def talk(sock):
                     peer = f
                     if f == me: return
                     links.setdefault(f, sock)
-                heard[f] = time.monotonic()
+                last_seen[f] = time.monotonic()
                 if m["msg_type"] == "WANTED":
                     for k in m["news"]:
                         if seen.get(tuple(k)): send(sock, {**seen[tuple(k)], "msg_forwarder": me, "ttl": 0})
@@ -49,12 +49,12 @@ def dial():
     while True:
         time.sleep(random.uniform(.5, 1.5))
         alive = [p for p in links]
-        if len(alive) >= FEW: continue
+        if len(alive) >= WANTED_LINKS: continue
         for a in random.sample(sorted(addresses), len(addresses)):
             if a in links or a == me: continue
             try: s = socket.create_connection(("127.0.0.1", a), 2)
             except OSError: continue
-            s.settimeout(None); links[a] = s; heard[a] = time.monotonic(); send(s, ping()); threading.Thread(target=talk, args=(s,), daemon=True).start()
+            s.settimeout(None); links[a] = s; last_seen[a] = time.monotonic(); send(s, ping()); threading.Thread(target=read_link, args=(s,), daemon=True).start()
             break
 def routines():
     tick = 0
@@ -62,9 +62,9 @@ def routines():
         time.sleep(1); tick += 1
         with lock:
             for p, s in list(links.items()):
-                if time.monotonic() - heard.get(p, time.monotonic()) > 10: links.pop(p, None); s.close()
+                if time.monotonic() - last_seen.get(p, time.monotonic()) > 10: links.pop(p, None); s.close()
                 elif tick % 5 == 0: send(s, ping())
 server = socket.create_server(("127.0.0.1", me), backlog=64)
 for f in (dial, routines): threading.Thread(target=f, daemon=True).start()
 while True:
-    s, _ = server.accept(); threading.Thread(target=talk, args=(s,), daemon=True).start()
+    s, _ = server.accept(); threading.Thread(target=read_link, args=(s,), daemon=True).start()

@@ -2,20 +2,20 @@
 // Sockets and timers call methods; the search runs in small steps between them, so that the node always answers.
 import { connect, createServer } from "node:net";
 
-const seconds = (name, usual) => 1000 * Number(process.env[`GIMPS_NODE_${name}`] ?? usual);
+const seconds = (name, fallback) => 1000 * Number(process.env[`GIMPS_NODE_${name}`] ?? fallback);
 const PING_EVERY = seconds("PING_EVERY", 5);
 const EVICT_EVERY = seconds("EVICT_EVERY", 1);
 const STALE_AFTER = seconds("STALE_AFTER", 10);
 const GENERATE_EVERY = seconds("GENERATE_EVERY", 10);
 const CATCH_UP_EVERY = 30_000;
-const FIRST_MESSAGE = 10_000;
+const FIRST_MESSAGE_TIMEOUT = 10_000;
 const JITTER = 2_000;
-const REDIAL_LEAST = 1_000;
-const REDIAL_MOST = 30_000;
+const MIN_REDIAL_DELAY = 1_000;
+const MAX_REDIAL_DELAY = 30_000;
 /** A test of a larger exponent takes minutes here, or months. */
-const TESTABLE = 20_000;
-const LINE_BYTES = 65_536;
-const LINE_BYTES_FIRST = 4_096;
+const MAX_TESTABLE = 20_000;
+const MAX_LINE_BYTES = 65_536;
+const MAX_FIRST_LINE_BYTES = 4_096;
 const STEP_MS = 10;
 
 const id = Number(process.argv[2]);
@@ -28,13 +28,13 @@ const ended = new Map(); // id: the highest msg_id on its earlier link
 const seen = new Map(); // originator: ids
 let counter = 0;
 let largest = { p: 2, finder: id, message: null };
-const proved = new Set([2]);
+const verified = new Set([2]);
 
 // Lines
 
-const isCount = (value, least = 0, most = Number.MAX_SAFE_INTEGER) => Number.isSafeInteger(value) && value >= least && value <= most;
+const isCount = (value, min = 0, max = Number.MAX_SAFE_INTEGER) => Number.isSafeInteger(value) && value >= min && value <= max;
 
-/** A message, or null for a line that is none. */
+/** Returns the message, or null if the line is invalid. */
 function parse(bytes) {
 	let message;
 	try {
@@ -59,11 +59,11 @@ function read(link, chunk) {
 	for (let end; links.has(link) && (end = link.received.indexOf(10)) >= 0;) {
 		const line = link.received.subarray(0, end);
 		link.received = link.received.subarray(end + 1);
-		if (line.length > (link.peer === null ? LINE_BYTES_FIRST : LINE_BYTES)) return close(link);
+		if (line.length > (link.peer === null ? MAX_FIRST_LINE_BYTES : MAX_LINE_BYTES)) return close(link);
 		const message = parse(line);
 		if (message !== null) respond(link, message);
 	}
-	if (link.received.length > LINE_BYTES) close(link);
+	if (link.received.length > MAX_LINE_BYTES) close(link);
 }
 
 const create = (msg_type, ttl = 0, data = null) => ({ msg_type, msg_id: counter++, msg_forwarder: id, msg_originator: id, ttl, data });
@@ -108,8 +108,8 @@ function lost(address) {
 	const state = addresses.get(address);
 	state.lostAt ??= Date.now();
 	if (!state.isConfigured && ++state.failures > 4) addresses.delete(address);
-	const most = Math.min(Math.max((Date.now() - state.lostAt) / 8, REDIAL_LEAST), REDIAL_MOST);
-	state.dueAt = Date.now() + Math.random() * most;
+	const max = Math.min(Math.max((Date.now() - state.lostAt) / 8, MIN_REDIAL_DELAY), MAX_REDIAL_DELAY);
+	state.dueAt = Date.now() + Math.random() * max;
 }
 
 function addAddress(host, port, isConfigured) {
@@ -135,7 +135,7 @@ function bind(link, peer) {
 function respond(link, message) {
 	const { msg_type, msg_forwarder: forwarder } = message;
 	const isFirst = link.peer === null;
-	if (isFirst && forwarder === id) return metMyself(link);
+	if (isFirst && forwarder === id) return closeSelfLink(link);
 	if (isFirst) {
 		noticeRestart(message);
 		bind(link, forwarder);
@@ -146,10 +146,10 @@ function respond(link, message) {
 		if (msg_type === "PING") write(link, create("PONG"));
 		if (msg_type === "PRIME") prime(link, message);
 	}
-	if (isFirst && links.has(link)) handOver(link);
+	if (isFirst && links.has(link)) sendLargest(link);
 }
 
-function metMyself(link) {
+function closeSelfLink(link) {
 	if (link.address === null) {
 		link.socket.end(`${JSON.stringify(create("PONG"))}\n`);
 		links.delete(link);
@@ -167,7 +167,7 @@ function noteAlive(link, { msg_originator, msg_id }) {
 	for (const other of linksTo(link.peer)) if (other !== link) close(other);
 }
 
-/** A counter begins again only with its node. */
+/** A lower msg_id than before means that the peer has restarted: forget its messages. */
 function noticeRestart({ msg_originator, msg_forwarder, msg_id }) {
 	if (msg_originator !== msg_forwarder) return;
 	if (seen.get(msg_originator)?.has(msg_id) || msg_id <= (ended.get(msg_originator) ?? -1)) seen.delete(msg_originator);
@@ -189,17 +189,17 @@ function ping() {
 
 function evict() {
 	const now = Date.now();
-	for (const link of links) if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE : STALE_AFTER)) close(link);
+	for (const link of links) if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE_TIMEOUT : STALE_AFTER)) close(link);
 	for (const [peer, lastSeen] of peers) if (now - lastSeen > STALE_AFTER) peers.delete(peer);
 }
 
 // Primes
 
 function prime(link, message) {
-	const { data: p, msg_originator: originator, msg_originator_addr: said = `127.0.0.1:${originator}` } = message;
-	if (!proved.has(p) && isRefuted(p)) return;
+	const { data: p, msg_originator: originator, msg_originator_addr: address = `127.0.0.1:${originator}` } = message;
+	if (!verified.has(p) && isRefuted(p)) return;
 	peers.set(originator, Date.now());
-	addAddress(said.slice(0, said.lastIndexOf(":")), Number(said.slice(said.lastIndexOf(":") + 1)), false);
+	addAddress(address.slice(0, address.lastIndexOf(":")), Number(address.slice(address.lastIndexOf(":") + 1)), false);
 	if (message.ttl > 0)
 		for (const [peer, other] of chosen) if (peer !== link.peer && peer !== originator) write(other, copy(message, message.ttl - 1));
 	void consider(message);
@@ -207,27 +207,27 @@ function prime(link, message) {
 
 const copy = (message, ttl) => ({ ...message, msg_forwarder: id, ttl });
 
-/** It becomes the largest once it is proved. */
+/** The prime becomes the largest once the node has verified it. */
 async function consider(message) {
 	const { data: p, msg_originator: finder } = message;
-	const isNews = () => p > largest.p || (p === largest.p && finder < largest.finder);
-	if (!isNews() || (!proved.has(p) && (p > TESTABLE || !(await isMersenne(p))))) return;
-	proved.add(p);
-	if (isNews()) largest = { p, finder, message };
+	const isBetter = () => p > largest.p || (p === largest.p && finder < largest.finder);
+	if (!isBetter() || (!verified.has(p) && (p > MAX_TESTABLE || !(await isMersenne(p))))) return;
+	verified.add(p);
+	if (isBetter()) largest = { p, finder, message };
 }
 
-function handOver(link) {
+function sendLargest(link) {
 	if (largest.message !== null && link.announced !== `${largest.p} ${largest.finder}`) write(link, copy(largest.message, 0));
 }
 
 function catchUp() {
 	const others = [...chosen.values()].filter((link) => link.announced !== `${largest.p} ${largest.finder}`);
-	if (others.length > 0) handOver(others[Math.floor(Math.random() * others.length)]);
+	if (others.length > 0) sendLargest(others[Math.floor(Math.random() * others.length)]);
 }
 
 let isSearching = false;
 
-/** On and on until something is found; a larger prime of others moves it up. */
+/** Searches until it finds a prime. If a peer announces a larger one, the search continues above that. */
 async function generate() {
 	if (isSearching) return;
 	isSearching = true;
@@ -236,12 +236,12 @@ async function generate() {
 	isSearching = false;
 	if (p <= largest.p) return;
 	const message = create("PRIME", 2, p);
-	proved.add(p);
+	verified.add(p);
 	largest = { p, finder: id, message };
 	for (const link of chosen.values()) write(link, message);
 }
 
-/** At a glance: p is no prime, or 2^p - 1 has a factor 2kp + 1 with k up to 40. */
+/** The quick check: p is not prime, or 2^p - 1 has a factor 2kp + 1 with k up to 40. */
 function isRefuted(p) {
 	for (let d = 2; d * d <= p && d <= 10_000; d++) if (p % d === 0) return true;
 	for (let k = 1n; k <= 40n; k++) {
@@ -261,7 +261,7 @@ function powerOfTwo(exponent, modulus) {
 	return result;
 }
 
-/** Lucas and Lehmer: 2^p - 1 is prime if s ends at 0. Lets others run every few milliseconds. */
+/** The Lucas-Lehmer test: 2^p - 1 is prime if s ends at 0. Yields to the event loop every few milliseconds. */
 async function isMersenne(p) {
 	if (p === 2) return true;
 	for (let d = 2; d * d <= p; d++) if (p % d === 0) return false;

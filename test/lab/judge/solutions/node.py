@@ -1,6 +1,6 @@
 """A complete node in Python, as the course describes it: python3 node.py PORT PEERS, peers separated by commas.
 
-One thread and one selector. Every event calls a method; the routines run when they are due.
+One selector handles all sockets: every event calls a method, and the routines run when they are due. Primality tests run in threads.
 """
 import json
 import os
@@ -12,8 +12,8 @@ import threading
 import time
 
 
-def seconds(name, usual):
-    return float(os.environ.get("GIMPS_NODE_" + name, usual))
+def seconds(name, default):
+    return float(os.environ.get("GIMPS_NODE_" + name, default))
 
 
 PING_EVERY = seconds("PING_EVERY", 5)
@@ -21,20 +21,19 @@ EVICT_EVERY = seconds("EVICT_EVERY", 1)
 STALE_AFTER = seconds("STALE_AFTER", 10)
 GENERATE_EVERY = seconds("GENERATE_EVERY", 10)
 CATCH_UP_EVERY = seconds("CATCH_UP_EVERY", 30)
-FIRST_MESSAGE = 10
+FIRST_MESSAGE_TIMEOUT = 10
 JITTER = 2
-REDIAL_LEAST = 1
-REDIAL_MOST = 30
-LINE_BYTES = 65_536
-LINE_BYTES_FIRST = 4_096
-DEPTH = 16
-LARGEST = 2**53 - 1
-TESTABLE = 20_000  # a test of a larger exponent takes minutes here, or months
+MIN_REDIAL_DELAY = 1
+MAX_REDIAL_DELAY = 30
+MAX_LINE_BYTES = 65_536
+MAX_FIRST_LINE_BYTES = 4_096
+MAX_SAFE_INTEGER = 2**53 - 1
+MAX_TESTABLE = 20_000  # a test of a larger exponent takes minutes here, or months
 FIELDS = ("msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data")
 
 
-def is_count(value, least=0, most=LARGEST):
-    return type(value) is int and least <= value <= most
+def is_count(value, minimum=0, maximum=MAX_SAFE_INTEGER):
+    return type(value) is int and minimum <= value <= maximum
 
 
 def is_mersenne(p):
@@ -78,7 +77,7 @@ class Node:
         self.seen = {}  # originator: ids
         self.msg_id = 0
         self.largest, self.finder, self.largest_message = 2, self.id, None
-        self.proved = {2}
+        self.verified = {2}
         self.testing = False
         self.claims, self.pending = [], {}
         self.results, self.wake = [], socket.socketpair()
@@ -189,14 +188,14 @@ class Node:
                 del self.addresses[address]
                 return
         state["lost"] = state["lost"] or now
-        pause = min(max((now - state["lost"]) / 8, REDIAL_LEAST), REDIAL_MOST)
+        pause = min(max((now - state["lost"]) / 8, MIN_REDIAL_DELAY), MAX_REDIAL_DELAY)
         state["due"] = now + random.uniform(0, pause)
 
     def learn_address(self, message):
         host, port = "127.0.0.1", message["msg_originator"]
-        said = message.get("msg_originator_addr")
-        if said is not None:
-            host, _, port = said.rpartition(":")
+        address = message.get("msg_originator_addr")
+        if address is not None:
+            host, _, port = address.rpartition(":")
             port = int(port) if port.isdigit() else 0
         if host and 0 < port < 65_536 and port != self.id:
             self.addresses.setdefault((host, port), {"due": 0, "lost": 0, "keep": False})
@@ -210,12 +209,12 @@ class Node:
             message = self.parse(line, link)
             if message is not None:
                 self.respond(link, message)
-        if len(link.received) > LINE_BYTES:
+        if len(link.received) > MAX_LINE_BYTES:
             self.close(link)
 
     def parse(self, line, link):
         """Returns the message, or None if the line is invalid."""
-        if len(line) > (LINE_BYTES if link.peer is not None else LINE_BYTES_FIRST):
+        if len(line) > (MAX_LINE_BYTES if link.peer is not None else MAX_FIRST_LINE_BYTES):
             self.close(link)
             return None
         try:
@@ -237,11 +236,11 @@ class Node:
         if not is_prime and (message["data"] is not None or message["msg_originator"] != message["msg_forwarder"]):
             return None
         known = {field: message[field] for field in FIELDS}
-        said = message.get("msg_originator_addr")
-        if is_prime and said is not None:
-            if type(said) is not str or len(said) > 262:
+        address = message.get("msg_originator_addr")
+        if is_prime and address is not None:
+            if type(address) is not str or len(address) > 262:
                 return None
-            known["msg_originator_addr"] = said
+            known["msg_originator_addr"] = address
         return known
 
     # Messages
@@ -263,7 +262,7 @@ class Node:
     def evict(self):
         now = time.monotonic()
         for link in list(self.links):
-            if now - link.last_seen > (FIRST_MESSAGE if link.peer is None else STALE_AFTER):
+            if now - link.last_seen > (FIRST_MESSAGE_TIMEOUT if link.peer is None else STALE_AFTER):
                 self.close(link)
         for peer, last_seen in list(self.peers.items()):
             if now - last_seen > STALE_AFTER:
@@ -291,7 +290,7 @@ class Node:
             if message["msg_type"] == "PRIME":
                 self.prime(link, message)
         if first and link in self.links:
-            self.hand_over(link)
+            self.send_largest(link)
 
     def note_alive(self, link, message):
         link.last_seen = self.peers[link.peer] = time.monotonic()
@@ -340,7 +339,7 @@ class Node:
 
     def prime(self, link, message):
         p = message["data"]
-        if p not in self.proved and is_refuted(p):
+        if p not in self.verified and is_refuted(p):
             return
         self.learn(message)
         if message["ttl"] > 0:
@@ -366,20 +365,20 @@ class Node:
         p, finder = message["data"], message["msg_originator"]
         if p < self.largest or (p == self.largest and finder >= self.finder):
             return
-        if p in self.proved:
+        if p in self.verified:
             self.largest, self.finder, self.largest_message = p, finder, message
-        elif p <= TESTABLE and len(self.claims) < 64:
+        elif p <= MAX_TESTABLE and len(self.claims) < 64:
             self.claims.append(message)
             self.test_next()
 
-    def hand_over(self, link):
+    def send_largest(self, link):
         if self.largest_message is not None and link.announced != (self.largest, self.finder):
             self.write(link, self.copy(self.largest_message, 0))
 
     def catch_up(self):
         others = [link for link in self.chosen.values() if link.announced != (self.largest, self.finder)]
         if others:
-            self.hand_over(random.choice(others))
+            self.send_largest(random.choice(others))
 
     def generate(self):
         if not self.testing:
@@ -420,7 +419,7 @@ class Node:
             claims, self.claims = self.claims, [claim for claim in self.claims if claim["data"] != p]
             self.pending = {}
             if result:
-                self.proved.add(p)
+                self.verified.add(p)
                 for claim in claims:
                     if claim["data"] == p:
                         self.consider(claim)
@@ -428,7 +427,7 @@ class Node:
 
     def found(self, p):
         message = self.new("PRIME", 2, p)
-        self.proved.add(p)
+        self.verified.add(p)
         self.largest, self.finder, self.largest_message = p, self.id, message
         for link in self.chosen.values():
             self.write(link, message)

@@ -1,4 +1,4 @@
-"""Shared by all planted mistakes: the complete node of the solutions, whose subclasses are wrong in one place."""
+"""Imports the correct node from ../solutions. Each other file in this folder changes it in one place, usually to make a mistake."""
 import os
 import sys
 
