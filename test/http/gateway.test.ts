@@ -267,5 +267,6 @@ describe("/nodes/events", () => {
 			await Promise.all(Array.from({ length: 24 }, () => eventsUntil(`${dashboard.url}/nodes/events`, ({ event }) => event === "state")));
 		}
 		await expect.poll(() => eventsUntil(`${dashboard.url}/nodes/events`, () => true)).toHaveLength(1);
+		await expect.poll(() => fakes.map(({ listeners }) => listeners)).toEqual([0, 0]);
 	});
 });

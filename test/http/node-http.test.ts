@@ -276,6 +276,7 @@ describe("events of a node", () => {
 	test("are no longer produced when all readers have gone", async () => {
 		for (let reader = 0; reader < 70; reader++) await eventsUntil(`${http.url}/events`, () => true);
 		await expect.poll(() => eventsUntil(`${http.url}/events`, () => true)).toHaveLength(1);
+		await expect.poll(() => fake.listeners).toBe(0);
 	});
 });
 

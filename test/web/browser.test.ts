@@ -193,8 +193,17 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("a click on a node starts a rumour that reaches all others", async () => {
 		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
+		await gossip.getByText("4 nodes, all well").waitFor();
+		const rumoursOfNode = async () => (await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
+		const earlierIds = new Set((await rumoursOfNode()).map(({ msg_id }) => msg_id));
 		await gossip.locator(`[data-node="${ports[0]}"] .body`).click();
+		await until("a new rumour has reached all others", async () => {
+			const hops = (await rumoursOfNode()).find(({ msg_id }) => !earlierIds.has(msg_id))?.hops ?? [];
+			return ports.slice(1).every((node) => hops.some(({ to, received }) => to === node && received !== null));
+		});
+		await gossip.locator(`[data-node="${ports[0]}"][aria-label*="sent it"]`).waitFor();
 		await gossip.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+		await gossip.context().close();
 	});
 
 	test("provides the screenshot for the README: twelve simulated nodes, with one link cut", async () => {
