@@ -58,8 +58,13 @@ describe("/PORT/ENDPOINT", () => {
 		const response = await fetch(`${dashboard.url}/5001/events`);
 		// Without this header nginx would buffer the events.
 		expect(response.headers.get("x-accel-buffering")).toBe("no");
+		let text = "";
+		const ended = response
+			.body!.pipeThrough(new TextDecoderStream())
+			.pipeTo(new WritableStream({ write: (chunk) => void (text += chunk) }));
+		await expect.poll(() => text).toContain("event: state");
 		await servers[0]?.close();
-		expect(await response.text()).toContain("event: state");
+		await ended;
 	});
 
 	test("refuses other nodes, endpoints and HTTP methods", async () => {
@@ -193,7 +198,12 @@ describe("/nodes/events", () => {
 			nodes: [{ url: servers[0]?.url ?? "" }, { url: servers[0]?.url ?? "" }],
 		});
 		servers.push(pair);
-		const events = await eventsUntil(`${pair.url}/nodes/events`, ({ event, data }) => event === "reach" && data.includes("same id"));
+		// Either node may answer first.
+		const events = await eventsUntil(
+			`${pair.url}/nodes/events`,
+			(_, all) =>
+				all.some(({ event }) => event === "state") && all.some(({ event, data }) => event === "reach" && data.includes("same id")),
+		);
 		expect(events.filter(({ event }) => event === "state")).toHaveLength(1);
 	});
 
@@ -253,10 +263,11 @@ describe("/nodes/events", () => {
 		const events = await eventsUntil(`${dashboard.url}/nodes/events`, (_, all) => all.filter(isFind).length === 2);
 		const ages = events.filter(isFind).map(({ data }) => Date.now() / 1_000 - JSON.parse(data).found);
 		for (const age of ages) expect(Math.abs(age)).toBeLessThan(600);
-		// The node reports a change every second.
+		// A state that was sent before the clock was measured has no correction, so this waits for a new one.
+		fake.set({ name: "renamed" });
 		const stateEvents = await eventsUntil(
 			`${dashboard.url}/nodes/events`,
-			({ event, data }) => event === "state" && JSON.parse(data).node === 0,
+			({ event, data }) => event === "state" && JSON.parse(data).state.name === "renamed",
 		);
 		expect(Math.round(JSON.parse(stateEvents.at(-1)?.data ?? "").behind / 600)).toBe(6);
 	});

@@ -247,7 +247,7 @@ describe("events of a node", () => {
 		expect((await quiet).filter(({ event }) => event === "state")).toHaveLength(1);
 	});
 
-	test("are not held up by a reader that stops reading; it is disconnected, and can reconnect", { timeout: 30_000 }, async () => {
+	test("are not held up by a reader that stops reading; it is disconnected, and can reconnect", async () => {
 		const { port } = new URL(http.url);
 		const read = (): Socket => {
 			const socket = connect(Number(port), "127.0.0.1").on("error", () => {});

@@ -10,7 +10,7 @@ import type { Find } from "../../src/http/finds.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { launch, noBrowser, openPage } from "./browser.ts";
+import { beforeRetry, launch, noBrowser, openPage } from "./browser.ts";
 
 /** The browser needs the processors too. At the lowest priority the nodes would find nothing. */
 const FAST = ["--generate-every", "3", "--ping-every", "1", "--stale-after", "4", "--throttle", "10", "--nice", "0"];
@@ -32,6 +32,11 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		});
 	const state = (node: number): Promise<NodeState> => getJson(`${node}/state`);
 	const cardOf = (node: number) => page.locator(`#node-${ports.indexOf(node)}`);
+	/** After a reset the card adds its time, as in "awake, reset 13:50". */
+	const waitForCondition = (node: number, condition: string) =>
+		cardOf(node)
+			.locator(".condition", { hasText: new RegExp(`^${condition}(,|$)`) })
+			.waitFor();
 	const open = (node: number) => page.locator(`[data-row="${node}"] button`).click();
 	const show = (view: string) => page.evaluate(`location.hash = "${view}"`);
 
@@ -64,6 +69,16 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await rm(folder, { recursive: true, force: true });
 	});
 
+	beforeRetry(async () => {
+		const post = (path: string) => fetch(`${url}/${path}`, { method: "POST" });
+		for (const node of ports) {
+			await post(`cluster/start/${node}`);
+			await until(`${node} is awake`, async () => (await post(`${node}/wake_up`)).ok);
+		}
+		await page.reload();
+		await page.getByText("4 nodes, all well").waitFor();
+	});
+
 	test("starts without an alarm, and soon all nodes are well", async () => {
 		expect(await page.locator(".health").innerText()).not.toContain("stopped");
 		await page.getByText("4 nodes, all well").waitFor();
@@ -81,8 +96,9 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await cluster.logged("prime found", { node: finder, exponent, msg_id: find.msg_id });
 		const hops = new Map<string, { sent?: number; received?: number; news?: boolean }>();
 		for (const node of ports) {
-			const reported = (await getJson<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
+			// The log is read first, because a node can send the prime again between the two requests.
 			const logged = (await getJson<LogEntry[]>(`${node}/message_log`)).filter((entry) => "data" in entry && entry.data === exponent);
+			const reported = (await getJson<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
 			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
@@ -100,10 +116,16 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		const { name } = await state(finder);
 		const heading = page.getByRole("heading", { name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1` });
 		await show("gossip");
+		// Waits for the automatic first rumour, which would replace the selected prime.
+		await page.locator(".score").waitFor();
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
+		// The page may begin with an older or a newer prime than ours, so this turns around at each end of the list.
+		let direction = "Older";
 		await until("the prime is shown", async () => {
 			if (await heading.isVisible()) return true;
-			await page.getByRole("button", { name: "Older" }).click();
+			const button = page.getByRole("button", { name: direction, disabled: false });
+			if (await button.isVisible()) await button.click();
+			else direction = direction === "Older" ? "Newer" : "Older";
 			return false;
 		});
 		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
@@ -138,10 +160,10 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await show("nodes");
 		await open(node);
 		await press("Sleep");
-		await cardOf(node).getByText("asleep", { exact: true }).waitFor();
+		await waitForCondition(node, "asleep");
 		expect((await state(node)).awake).toBe(false);
 		await press("Wake up");
-		await cardOf(node).getByText("awake", { exact: true }).waitFor();
+		await waitForCondition(node, "awake");
 		await press("Reset");
 		await cluster.logged("node reset", { node });
 		// The search continues between the request and the comparison.
@@ -159,10 +181,16 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		const other = ports[2]!;
 		await page.locator(`[data-row="${node}"]`, { hasText: /reset \d\d:\d\d/ }).waitFor();
 		await open(other);
+		// The daemon keeps only its latest lines, so its log is read both before and after the click.
+		const readLog = async () => (await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry));
+		const logBefore = await readLog();
+		// The confirmation is shown only briefly, so the page records that it appeared.
+		await page.evaluate(`new MutationObserver(() => (globalThis.hasConfirmed ||= document.body.textContent.includes("Copied")))
+			.observe(document.body, { subtree: true, childList: true, characterData: true })`);
 		await cardOf(other).getByRole("button", { name: "Copy the log" }).click();
-		await cardOf(other).getByText("Copied").waitFor();
+		const log = new Set([...logBefore, ...(await readLog())]);
+		await expect.poll(() => page.evaluate("globalThis.hasConfirmed")).toBe(true);
 		const copied = (await page.evaluate<string>("navigator.clipboard.readText()")).trim().split("\n");
-		const log = new Set((await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry)));
 		expect(copied.length).toBeGreaterThan(10);
 		// The daemon may have dropped a few of the oldest lines since.
 		expect(copied.slice(-10).filter((line) => !log.has(line))).toEqual([]);
@@ -174,14 +202,14 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		expect(before.length).toBeGreaterThan(0);
 		await open(node);
 		await cardOf(node).getByRole("button", { name: "Kill" }).click();
-		await cardOf(node).getByText("stopped", { exact: true }).waitFor();
+		await waitForCondition(node, "stopped");
 		for (const other of ports.slice(0, 3)) {
 			await open(other);
 			await cardOf(other).locator(`[data-gone="${node}"]`).waitFor();
 		}
 		await open(node);
 		await cardOf(node).getByRole("button", { name: "Start" }).click();
-		await cardOf(node).getByText("awake", { exact: true }).waitFor();
+		await waitForCondition(node, "awake");
 		for (const other of ports.slice(0, 3)) {
 			await open(other);
 			await cardOf(other).locator(`[data-peer="${node}"]`).waitFor();

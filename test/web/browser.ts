@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { beforeEach } from "vitest";
 
 const EXECUTABLE = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 
@@ -28,6 +29,13 @@ export function launch(): Promise<Browser> {
 			"--disable-component-update",
 			"--disable-sync",
 		],
+	});
+}
+
+/** Runs `reset` before each retry in the current suite. Suites that share a page use this, because a failed try can leave the page in any state. */
+export function beforeRetry(reset: () => Promise<unknown>): void {
+	beforeEach(async ({ task }) => {
+		if ((task.result?.retryCount ?? 0) > 0) await reset();
 	});
 }
 

@@ -10,7 +10,7 @@ import { sendMessage } from "../../src/lab/programs/lines.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	let folder: string;
@@ -24,7 +24,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		(await getJson<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
 	const choose = (page: Page, what: string): Promise<unknown> => page.getByRole("combobox", { name: "Examples" }).selectOption(what);
 
-	beforeAll(async () => {
+	const start = async () => {
 		folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
 		const ports = { "base-port": await freePorts(8), http: await freePorts(), visitors: await freePorts(), port: await freePorts() };
 		[http, visitors] = [ports.http, ports.visitors];
@@ -32,13 +32,17 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		teacher = new DaemonProcess(["class", ...options]);
 		browser = await launch();
 		await until("the class is open", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
-	});
-
-	afterAll(async () => {
+	};
+	const stop = async () => {
 		await browser?.close();
 		await teacher?.end("SIGTERM");
 		await rm(folder, { recursive: true, force: true });
-	});
+	};
+
+	beforeAll(start);
+	afterAll(stop);
+	// The class would remember the students of the failed try.
+	beforeRetry(() => stop().then(start));
 
 	test("students write their nodes in the page, in JavaScript or Python, and keep their place in the class when the teacher's program restarts", async () => {
 		const open = (name: string) => openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`);

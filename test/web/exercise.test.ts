@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/http/serve.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
@@ -48,6 +48,11 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await browser?.close();
 		await bed.close();
 		rmSync(folder, { recursive: true });
+	});
+
+	beforeRetry(async () => {
+		await page.context().close();
+		page = await open();
 	});
 
 	test("is in a file below 115 KB", () => {
@@ -162,8 +167,9 @@ if __name__ == "__main__":
 	serve(app)
 `;
 
+		beforeEach(() => page.getByRole("button", { name: "Python" }).click());
+
 		test("steps lead to a network of 12", async () => {
-			await page.getByRole("button", { name: "Python" }).click();
 			await page.getByText("# in line 5").waitFor();
 			for (let passed = 0; passed < 9; passed = await countPassedRules()) {
 				await page.getByRole("button", { name: "Do this step for me" }).first().click();
@@ -236,7 +242,7 @@ if __name__ == "__main__":
 			hasLeft.resolve();
 			await countPassedRules();
 			// Only the worker that tries the function is left.
-			expect(page.workers()).toHaveLength(1);
+			await expect.poll(() => page.workers().length).toBe(1);
 		} finally {
 			await server.close();
 		}

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
@@ -49,6 +49,9 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await cluster?.end("SIGTERM");
 		await rm(folder, { recursive: true, force: true });
 	});
+
+	// Visitors of a failed try must leave, because a retry looks up its own visitors by the same names.
+	afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 
 	test("the page of the cluster invites phones", async () => {
 		const { page, problems } = await openPage(browser, `http://127.0.0.1:${http}/`);

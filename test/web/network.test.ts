@@ -147,8 +147,10 @@ describe("the network", () => {
 		expect(network.pausedUntil).toBe(0);
 		network.apply("cluster", { is_paused: true });
 		expect(network.pausedUntil).toBe(Number.POSITIVE_INFINITY);
+		const before = Date.now() / 1_000;
 		network.apply("cluster", { is_paused: false });
-		expect(network.pausedUntil).toBeCloseTo(Date.now() / 1_000, 0);
+		expect(network.pausedUntil).toBeGreaterThanOrEqual(before);
+		expect(network.pausedUntil).toBeLessThanOrEqual(Date.now() / 1_000);
 	});
 
 	test("distinguishes a node that is starting from one that has stopped", () => {

@@ -1,14 +1,18 @@
-// The live page in a real browser, over a network of fake nodes whose states and messages the tests control. All tests share one browser and page.
+// The live page in a real browser, over a network of fake nodes whose states and messages the tests control. The tests share one page and network,
+// but a retry gets new ones, so no test may depend on an earlier one.
 import { subscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readPageFile } from "../../src/http/page-files.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
-import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
 import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../http/fake-node.ts";
+
+/** A timestamp in the future. The page shows some notices only for seconds after their event; with this time they last until the test has seen them. */
+const inAnHour = (): number => Date.now() / 1_000 + 3_600;
 
 const HOSTILE = `<img src=x onerror="globalThis.pwned=1">`;
 
@@ -61,7 +65,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	let browser: Browser;
 	let network: FakeNetwork;
 	let page: Page;
-	let problems: string[];
+	const problemsByPage: string[][] = [];
 	/** The event streams that the page's server has open. */
 	const streams = new Set<ServerResponse>();
 	subscribe("http.server.request.start", (message) => {
@@ -80,16 +84,35 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	const card = (index: number) => page.locator(`#node-${index}`);
 	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
 
+	/** The page starts a rumour automatically and then shows it, which would replace a prime that a test had selected in the meantime. */
+	const waitForFirstRumour = () => page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+	const start = async () => {
+		network = await startFakeNetwork({ nodes: 4, finds: 12 });
+		const opened = await openPage(browser, network.dashboard.url);
+		page = opened.page;
+		problemsByPage.push(opened.problems);
+	};
+	/** Makes Hurwitz find 2^1279 - 1, unless an earlier test has done so. Returns whether the prime is new. */
+	const findLatestPrime = (): boolean => {
+		const isNew = !network.fakes[3]!.current.discoveries.some(({ exponent }) => exponent === 1_279);
+		if (isNew) network.find(1_279, 5004, Date.now() / 1_000 - 10);
+		return isNew;
+	};
+
 	beforeAll(async () => {
-		[network, browser] = await Promise.all([startFakeNetwork({ nodes: 4, finds: 12 }), launch()]);
-		({ page, problems } = await openPage(browser, network.dashboard.url));
+		browser = await launch();
+		await start();
 	});
 	afterAll(async () => {
 		await browser?.close();
 		await network?.close();
 	});
-	// Closes a dialog that a failed test has left open.
-	beforeEach(() => page.keyboard.press("Escape"));
+	beforeRetry(async () => {
+		await page.context().close();
+		await network.close();
+		await start();
+		await waitForFirstRumour();
+	});
 
 	describe("a rumour", () => {
 		const press = (node: number) => page.locator(`[data-node="${node}"] .body`).click();
@@ -99,7 +122,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		test("starts automatically when all nodes are connected, and the page challenges the user to stop it", async () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-			expect(await caption()).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
+			await expect.poll(caption).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
 			expect(network.fakes.map(({ commands }) => commands)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
 			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, sent it: start a rumour here");
@@ -135,17 +158,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await expect.poll(() => network.fakes[1]?.commands.length).toBe(3);
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
-			expect(await caption()).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
-			expect(await page.locator("[data-node='5003']").getAttribute("aria-label")).toContain("Riesel, missed it:");
+			await expect.poll(caption).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
+			await expect.poll(() => page.locator("[data-node='5003']").getAttribute("aria-label")).toContain("Riesel, missed it:");
 			await page.locator(".space-time .missed").waitFor({ state: "attached" });
-			for (const link of ["5001-5003", "5002-5003", "5003-5004"]) {
+			for (const [index, link] of ["5001-5003", "5002-5003", "5003-5004"].entries()) {
 				await cut(link);
+				await expect.poll(() => network.fakes[1]?.commands.length).toBe(5 + index);
 				await page
 					.getByRole("heading", { name: "It reached all 4" })
 					.or(page.getByRole("heading", { name: "Can you stop it?" }))
 					.waitFor();
 			}
-			await expect.poll(() => network.fakes[1]?.commands.length).toBe(7);
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
 			expect(network.cluster.commands).toEqual([...pairs.map((pair) => `cut ${pair}`), ...pairs.map((pair) => `mend ${pair}`)]);
 		});
@@ -169,8 +192,12 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			const second = await page.evaluate<string>("document.activeElement.dataset.link");
 			await page.keyboard.press("Enter");
 			await expect.poll(() => network.cluster.commands).toEqual([`cut ${second.replace("-", " ")}`]);
+			// The second press restores the link only if the page knows that it is cut.
+			await page.locator(".health", { hasText: "1 link cut" }).waitFor();
 			await page.keyboard.press("Enter");
-			await expect.poll(() => network.cluster.commands.length).toBe(2);
+			await expect.poll(() => network.cluster.commands).toEqual(["cut", "mend"].map((verb) => `${verb} ${second.replace("-", " ")}`));
+			// Each press is followed by a rumour, which must not fall into the next test.
+			await expect.poll(() => network.fakes[2]?.commands.length).toBe(3);
 		});
 
 		test("is not missed by a node that joined later", async () => {
@@ -178,7 +205,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			const joinAt = (since: number) =>
 				network.fakes[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [acquaintance(5999)] });
 			const later = page.locator("[data-node='5999']");
-			joinAt(Date.now() / 1_000 + 3_600);
+			joinAt(inAnHour());
 			await later.waitFor();
 			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
 			network.fakes[0]?.set({ links, acquaintances: [] });
@@ -229,12 +256,12 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const now = Date.now() / 1_000;
 		const [fake, ...others] = network.fakes;
 		for (const other of others) other.set({ peers: {} });
-		fake?.set({ peers: { 5002: now, 5003: now - 7 } });
+		fake?.set({ peers: { 5002: inAnHour(), 5003: now - 7 } });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
 		await show("nodes");
 		await card(0).locator("[data-peer='5003'].stale").waitFor();
-		fake?.set({ peers: { 5002: Date.now() / 1_000 }, acquaintances: [acquaintance(5003, { evicted: Date.now() / 1_000 })] });
+		fake?.set({ peers: { 5002: inAnHour() }, acquaintances: [acquaintance(5003, { heard: inAnHour(), evicted: inAnHour() })] });
 		await card(0).locator("[data-gone='5003'] s", { hasText: "Riesel" }).waitFor();
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel .* dropped it/ }).waitFor();
@@ -245,7 +272,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("reports a false claim", async () => {
-		const faults = [{ error: "false-claim 11", count: 1, last: Date.now() / 1_000 }];
+		const faults = [{ error: "false-claim 11", count: 1, last: inAnHour() }];
 		for (const fake of network.fakes.slice(0, 3)) fake.set({ acquaintances: [acquaintance(5999, { faults })] });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /5999 claims .*minus 1 is prime.* 3 nodes tested it/ }).waitFor();
@@ -289,29 +316,35 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		network.cluster.set({ under_way: 6 });
 		await page.locator(".health", { hasText: "all messages held" }).waitFor();
 		await page.getByRole("button", { name: "Deliver held" }).click();
+		await expect.poll(() => commands).toEqual(["pause", "step"]);
 		await page.getByRole("button", { name: "Resume" }).click();
 		await expect.poll(() => commands).toEqual(["pause", "step", "resume"]);
 	});
 
 	describe("a log", () => {
-		test("summarises routine messages, and a click on a PRIME shows how it spread", async () => {
+		/** Opens the log of Hurwitz, which has a prime, 149 routine messages and an introduction, and waits until the page has received them. */
+		const openLog = async () => {
 			const fake = network.fakes[3];
-			network.find(1_279, 5004, Date.now() / 1_000 - 10);
-			for (let id = 2; id <= 150; id++) fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
-			fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
+			if (findLatestPrime()) {
+				for (let id = 2; id <= 150; id++) fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
+				fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
+			}
 			await show("nodes");
 			await open(5004);
+			await card(3).locator(".row", { hasText: "earlier: HAVE 144" }).first().waitFor();
+		};
+
+		test("summarises routine messages, and a click on a PRIME shows how it spread", async () => {
+			await openLog();
 			const rows = card(3).locator(".row");
 			// Riesel may have started a rumour before.
 			await rows.filter({ hasText: "introduces Riesel" }).first().waitFor();
-			await rows.filter({ hasText: "earlier: HAVE 144" }).first().waitFor();
 			await rows.filter({ hasText: "1,279 ttl 2" }).first().click();
 			await page.getByRole("heading", { name: "Hurwitz found two to the power of 1,279, minus 1" }).waitFor();
 		});
 
 		test("can be read by keyboard, does not change meanwhile, and explains each type", async () => {
-			await show("nodes");
-			await open(5004);
+			await openLog();
 			const log = card(3).getByRole("listbox");
 			await card(3).locator(".log select").selectOption("HAVE");
 			await card(3).getByText("how much the sender has").waitFor();
@@ -331,6 +364,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("shows the progress of a search: next result, latest prime, and what is open, idle and disputed", async () => {
+		findLatestPrime();
 		const [one, two] = network.fakes;
 		const running = { exponent: 77_232_917, iteration: 4_000, iterations: 8_000, ms_per_iteration: 1, eta: 4, purpose: "search" as const };
 		one?.set({
@@ -354,6 +388,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("shows unverified claims, trusted keys and unknown fields", async () => {
+		network.fakes[0]?.set({ search: { ...network.fakes[0].current.search, ...SHARED_SEARCH } });
 		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
 		await card(0).getByText("86,243 (by Riesel)").waitFor();
@@ -380,7 +415,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 					await expect
 						.poll(() => page.evaluate("document.documentElement.scrollWidth"), { message: `${view} in ${width}` })
 						.toBeLessThanOrEqual(width);
-					await expect.poll(() => page.evaluate(CLIPPED_TEXTS), { timeout: 5_000, message: `${view} in ${width}` }).toEqual([]);
+					await expect.poll(() => page.evaluate(CLIPPED_TEXTS), { message: `${view} in ${width}` }).toEqual([]);
 				}
 			}
 		}
@@ -406,7 +441,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const view of ["gossip", "search"]) await show(view);
 		expect(await page.locator("img").count()).toBe(0);
 		expect(await page.evaluate("globalThis.pwned")).toBeUndefined();
-		expect(problems).toEqual([]);
+		expect(problemsByPage.flat()).toEqual([]);
 	});
 
 	test("shows all nodes that received a prime, also those that have left since", async () => {
@@ -420,9 +455,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		small.fakes[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
 		await page.goto(small.dashboard.url);
 		await show("gossip");
+		await waitForFirstRumour();
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		await page.locator(".space-time text", { hasText: "5999" }).waitFor();
-		expect(await page.evaluate(CLIPPED_TEXTS)).toEqual([]);
+		await expect.poll(() => page.evaluate(CLIPPED_TEXTS)).toEqual([]);
 		await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(6);
 		await small.close();
 	});
@@ -438,6 +474,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const fake of small.fakes) fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		await page.goto(small.dashboard.url);
 		await show("gossip");
+		await waitForFirstRumour();
 		await page.getByRole("button", { name: /^How .*power of 5.* spread/ }).click();
 		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();

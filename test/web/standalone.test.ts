@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { solutionOf } from "../../src/web/exercise/functions.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
@@ -67,11 +68,18 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 	});
 
 	test("takes cut links and the originator from its URL; a node that is cut off opens a new link", async () => {
+		// The node is cut off only for seconds, so the page records what it showed then.
+		await page.addInitScript(`new MutationObserver(() => {
+			if (document.querySelector("h1")?.textContent !== "Nelson is cut off") return;
+			const [caption, originator] = [".caption", "[data-node='5004']"].map((selector) => document.querySelector(selector));
+			globalThis.whileCutOff = { caption: caption.textContent, originator: originator.getAttribute("aria-label") };
+		}).observe(document, { subtree: true, childList: true, characterData: true })`);
 		await openAt("#cut=5002-5009,5008-5009,5009-5010&starter=5004");
-		await heading("Nelson is cut off");
-		expect(await caption()).toMatch(/minimum.* 816 ways .* 3 links, 12 /);
-		expect(await page.locator("[data-node='5004']").getAttribute("aria-label")).toContain("Hurwitz, sent it");
 		await heading("all 12 nodes again");
+		expect(await page.evaluate("globalThis.whileCutOff")).toEqual({
+			caption: expect.stringMatching(/minimum.* 816 ways .* 3 links, 12 /),
+			originator: expect.stringContaining("Hurwitz, sent it"),
+		});
 		expect(await caption()).toContain("on its own");
 	});
 
@@ -104,6 +112,8 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 			await openAt("#exercise");
 			await page.getByLabel("Examples").selectOption("solved");
 			const editor = page.getByRole("textbox", { name: "respond" });
+			// The editor shows the example only after the next frame.
+			await expect.poll(() => editor.inputValue()).toBe(solutionOf("js"));
 			await editor.fill(change(await editor.inputValue()));
 			await page.getByRole("link", { name: "try to stop a rumour" }).click();
 		};

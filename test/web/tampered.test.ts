@@ -29,8 +29,9 @@ test.skipIf(noBrowser !== null)(
 		const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
 		const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
 		const options = { "base-port": first, http, visitors, from: 4_200, to: 6_000, nodes: 2, nice: 0, "data-dir": folder };
-		const cluster = new DaemonProcess(["cluster", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
+		// The browser starts first, so that the nodes do not finish the range before Mallory joins.
 		const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
+		const cluster = new DaemonProcess(["cluster", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
 		const states = (): Promise<NodeState[]> =>
 			Promise.all(
 				[first, first + 1].map(async (node) => (await (await fetch(`http://127.0.0.1:${http}/${node}/state`)).json()) as NodeState),
