@@ -86,7 +86,8 @@ export async function testGroup(group: readonly TestTask[], dependencies: GroupD
 			const before = now();
 			const done = sequences.advance(count);
 			const msPerSquaring = Math.max(1e-6, (now() - before) / done);
-			count = Math.max(1, Math.floor(STEP_MS / msPerSquaring));
+			// The growth is limited because a step during which the machine was suspended may seem to take no time.
+			count = Math.max(1, Math.min(count * 4, Math.floor(STEP_MS / msPerSquaring)));
 			for (const { context } of tests) context.onSquarings(done);
 			roundOff = Math.max(roundOff, squarer.takeRoundOff());
 			// NaN fails this comparison too.
