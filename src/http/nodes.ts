@@ -119,11 +119,12 @@ export class WatchedNodes {
 			return stop.addEventListener("abort", unsubscribe);
 		}
 		let lastEventId = "";
+		let delayMs = MIN_RECONNECT_DELAY_MS;
 		const onEvent = ({ event = "message", data, id = lastEventId }: EventSourceMessage): void => {
 			this.#onNodeEvent(node, { event, value: JSON.parse(data), id });
 			lastEventId = id;
+			if (event === "state") delayMs = MIN_RECONNECT_DELAY_MS;
 		};
-		let delayMs = MIN_RECONNECT_DELAY_MS;
 		while (!stop.aborted) {
 			const connection = new AbortController();
 			const silenceTimer = setTimeout(() => connection.abort(), MAX_SILENCE_MS);
@@ -131,7 +132,6 @@ export class WatchedNodes {
 				const headers = { accept: "text/event-stream", ...(lastEventId === "" ? {} : { "last-event-id": lastEventId }) };
 				const answer = await sendRequest(`${node.url}/events`, { headers, signal: AbortSignal.any([stop, connection.signal]) });
 				if (answer.statusCode !== 200) throw new Error(await describeErrorResponse(answer));
-				delayMs = MIN_RECONNECT_DELAY_MS;
 				this.#publish(node, "reach", { reachable: true, reason: null });
 				const parser = createParser({ onEvent, maxBufferSize: MAX_EVENT_CHARACTERS });
 				for await (const text of answer.setEncoding("utf8")) {
