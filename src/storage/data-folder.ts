@@ -11,12 +11,12 @@ import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /** Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used. */
-export function makeFolder(folder: string): void {
+export function makeFolder(folder: string, description = "the data folder"): void {
 	try {
 		mkdirSync(folder, { recursive: true });
 		accessSync(folder, constants.W_OK | constants.X_OK);
 	} catch (error) {
-		throw new StorageError("unusable", `cannot use the data folder: ${explainFileError(error, folder, true)}`);
+		throw new StorageError("unusable", `cannot use ${description}: ${explainFileError(error, folder, true)}`);
 	}
 }
 

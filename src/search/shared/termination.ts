@@ -1,5 +1,5 @@
 // Detects the end of a shared search with an upper bound, and decides when this node may exit. If it left too early, its last results could be lost. So for
-// up to a minute it waits until it is idle, no other node holds a lease (a reservation of exponents), and each peer in the search has confirmed that it has
+// up to a minute it waits until it is idle, no other node holds a lease (a reservation of exponents), and each peer in the search has been sent, or already has,
 // this node's whole journal (the signed log of its results). So that the others can exit too, it gives up its lease and confirms what it has received.
 import { event, type SharedEventOutput } from "./events.ts";
 import type { SharedSearch } from "./shared-search.ts";
