@@ -10,7 +10,7 @@ import { printableName } from "../../common/printable-name.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Lesson, Student as ShownStudent } from "../../http/contract.ts";
 import { type Find, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
-import { fieldsOf, listOf, parseLike, textOf } from "../../http/schema.ts";
+import { fieldsOf, listOf, numberOf, parseLike, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
@@ -149,7 +149,7 @@ export class Classroom {
 	/** Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves with null if the cluster is full. */
 	async #join(connection: Connection, request: Partial<JoinRequest>): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
-		const name = printableName(String(request.name), MAX_NAME_CHARACTERS);
+		const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
 		const key = typeof request.key === "string" ? request.key.slice(0, 64) : name;
 		const returning = this.#findReturning(key, request.id);
 		await closePreviousConnection(returning);
@@ -219,7 +219,7 @@ export class Classroom {
 			record.ended = "";
 			this.#setCondition(student, message.isJudged === true ? "judging" : "listening");
 		} else if (message.type === "passes") {
-			record.level = Math.min(Number(message.level) || 0, MAX_JUDGE_LEVEL);
+			record.level = Math.min(numberOf(message.level) ?? 0, MAX_JUDGE_LEVEL);
 			record.next = textOf(message.next, 200);
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
