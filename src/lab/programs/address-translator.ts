@@ -143,8 +143,9 @@ export class AddressTranslator {
 		const id = [...this.#programPorts].find(([, programPort]) => programPort === port)?.[0];
 		if (id !== undefined) {
 			const ends = { link: id * LINK_NUMBERS_PER_NODE + this.#dialCount++, from: id, to: peer };
-			this.#options.sendToRelay({ type: "dials", ...ends });
-			return this.#register(connection, ends);
+			// The link is registered first, because a relay in this process hangs up synchronously if the peer is down.
+			this.#register(connection, ends);
+			return this.#options.sendToRelay({ type: "dials", ...ends });
 		}
 		if (!this.#reportedWrongPorts.has(port))
 			this.#options.warn(`a program calls itself ${port}, which is not the {port} that it was given: its messages are ignored`);

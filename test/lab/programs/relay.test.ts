@@ -28,6 +28,20 @@ test("the port of a program is replaced by its node id in every field, except in
 	program.socket.destroy();
 });
 
+test("a program that dials a node that is down is disconnected", async () => {
+	const [injectorId, node, port] = [1, await freePorts(), 5001];
+	const relay = new Relay(injectorId);
+	const sendToRelay = (event: LinkEvent): void => void relay.handleEvent(event);
+	const translator = new AddressTranslator({ injectorId, sendToRelay, warn: () => {}, onFlood: () => {} });
+	translator.addProgram(7, port);
+	relay.join(7, "7", (event) => translator.deliver(event));
+	await translator.openProxy(node);
+	const program = await PlainPeer.dial(node, port);
+	program.send("PING");
+	await until("the connection is closed", () => program.isClosed);
+	expect(program.received).toEqual([]);
+});
+
 test("a program can neither send on the links of others nor close them", () => {
 	const relay = new Relay(1);
 	const events: LinkEvent[] = [];
