@@ -1,7 +1,7 @@
 // The limits of the transport, with the reason for each value. The defaults bound what unknown peers can cost: 128 links (open connections) with up to
 // 1 MiB of queued data each, but no more than 64 MiB in total.
 
-/** The maximum number of links, inbound and outbound, including dials that are under way. */
+/** The default limit for the number of links, inbound and outbound, including dials that are under way. */
 export const MAX_LINKS = 128;
 
 /** Limits that can be overridden when a transport is created. */
@@ -45,7 +45,7 @@ export const QUEUED_LINE_OVERHEAD_BYTES = 112;
 /** How much a closing link reads and discards: what an honest peer may already have sent. */
 export const MAX_DISCARDED_BYTES = 128 * 1024;
 
-/** The time that a new link has for its first message, which may follow a handshake: two round trips to anywhere and a lost packet. */
+/** A new link that is silent for longer is among the first to be closed when room is needed. Enough for two round trips to anywhere and a lost packet. */
 export const FIRST_MESSAGE_GRACE_MS = 3_000;
 
 /** Addresses whose rate of new connections is remembered: far more than normally connect within a second. */

@@ -47,7 +47,7 @@ export class LineSplitter {
 		this.#text = isAscii(chunk) ? chunk.toString("latin1") : undefined;
 	}
 
-	/** Delivers the next line unless it is empty, or an error instead. Returns false when the chunk is used up or the splitter is closed. */
+	/** Passes the next line or its error to the sink; an empty line is skipped. Returns false when the chunk is used up or the splitter is closed. */
 	take(): boolean {
 		const start = this.#position;
 		if (start >= this.#chunk.length) return this.#releaseChunk();

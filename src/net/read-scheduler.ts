@@ -34,7 +34,7 @@ interface Cost {
 	readonly ms: number;
 	readonly bytes: number;
 }
-/** Added to every read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks would stay light and use 2/5 of a CPU. */
+/** Added to the cost of a read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks would stay light and use 2/5 of a CPU. */
 const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /** The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by byte is read less often, and its bytes accumulate. */
 const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };

@@ -1,5 +1,5 @@
 // Chooses the peers that each node of a cluster connects to when it starts. By default the nodes form a chain, and discover the others through gossip.
-// With --links N they form a ring with chords (shortcuts across the ring), in which each node has about N links, or fewer if N is large for the ring.
+// With --links N (2 or more) they form a ring with chords, shortcuts across the ring, which give each node up to about N links.
 
 /** Returns the indices of a node's initial peers. Each link is listed only at its later node, so that a node dials peers that were started before it. */
 export function initialPeers(index: number, nodeCount: number, linksPerNode: number | null): number[] {
