@@ -53,7 +53,8 @@ export class ProbablePrime extends Sequence {
 		this.#residues = options.residues;
 		this.#blockLength = gerbicz?.block ?? gerbiczBlockLength(options.iterations);
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
-		this.#final = gerbicz?.final;
+		// A test imported from Prime95 may have stopped exactly at its last iteration. Its current point is then the result.
+		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? options.resume?.current : undefined);
 		this.#isCheckDue = gerbicz?.checkDue ?? this.#isCheckDueInOldSave();
 	}
 

@@ -49,8 +49,8 @@ export function prime95File({ magic, version, fields, values }: Parts): Buffer {
 }
 
 /** The save of a PRP test at iteration `reached`. In some states, Prime95's own `counter` is lower than that. */
-export function prpSave(state: number, counter: number, reached: number, values: readonly bigint[]): Buffer {
-	const start = [0, counter, 3, shiftAt(reached), 1, 1, 1, state, shiftAt(START), BLOCK, START, counter + 1, END];
+export function prpSave(state: number, counter: number, reached: number, values: readonly bigint[], nextCheckAt = END): Buffer {
+	const start = [0, counter, 3, shiftAt(reached), 1, 1, 1, state, shiftAt(START), BLOCK, START, counter + 1, nextCheckAt];
 	const proof = [6, 64, 0, 0, ...Array.from({ length: 132 }, () => 0), 1, 1, 2];
 	return prime95File({ magic: 0x87f2a91b, version: 7, fields: [...start, ...proof], values });
 }

@@ -44,6 +44,14 @@ describe("an unfinished test of Prime95", () => {
 		expect(residue).toBe(9n);
 	});
 
+	it("ends if it was saved in a check after its last squaring", async () => {
+		const { state } = decodePrime95Save(prpSave(27, P - 1, P, [x(P), 5n, 5n], P));
+		const squarer = new BigIntSquarer(P);
+		const signal = AbortSignal.timeout(3_000);
+		const { residue } = await run({ kind: "PRP", exponent: P, iterations: P, shift: 0, squarer, resume: state, signal });
+		expect(residue).toBe(9n);
+	});
+
 	it("is refused if it is damaged or truncated", () => {
 		const file = prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]);
 		for (const at of [0, 60, 100, file.length - 1]) {
