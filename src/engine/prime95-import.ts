@@ -15,7 +15,7 @@ import { open, readFileSync } from "../platform/retrying-files.ts";
 
 /** The first letter of a save's name gives the kind of work. Only "p", a primality test, can be imported. */
 const UNSUPPORTED_WORK: Readonly<Record<string, string>> = { m: "P-1", e: "ECM", n: "P+1", f: "search for factors", c: "certificate" };
-/** That letter, the exponent (partly in letters from ten million on), and an optional suffix for backups. */
+/** That letter, the exponent (letters may replace the first digits of a large one), and an optional suffix for backups. */
 const SAVE_FILE_NAME = /^([pmenfc])[0-9A-Z]{3}\d{4,}(\.(bu\d*|write|bad\d+))?$/;
 const MD5_BYTES = 16;
 

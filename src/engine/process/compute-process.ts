@@ -1,5 +1,5 @@
 // The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child, and passes the child's reports
-// and its exit to a listener. It never blocks, and never throws because the child failed.
+// and its exit to a listener. The death of the child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";

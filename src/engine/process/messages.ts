@@ -33,7 +33,7 @@ export type Report =
 	| { readonly type: "failed"; readonly id: number; readonly reason: string }
 	| { readonly type: "log"; readonly line: string };
 
-/** Settings for all work of a compute process: the engine's options with their defaults. */
+/** Settings for all work of a compute process: the engine's options, with defaults filled in. */
 export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "threads" | "workers" | "nice" | "throttle" | "kernel">> {
 	readonly dataDir: string | null;
 	readonly saveIntervalMs: number;

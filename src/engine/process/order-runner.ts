@@ -45,7 +45,7 @@ export function createOrderRunner(
 		task.state = "grouping";
 	}
 
-	/** Runs the tests side by side if possible. Those that this leaves without a result are run alone. */
+	/** Runs the tests side by side if possible. Tests that are still unfinished after that are run alone. */
 	async function testTogether(group: readonly TestTask[]): Promise<void> {
 		for (const task of group) task.state = "running";
 		const length = Math.max(...group.map((task) => task.transformLength));

@@ -25,7 +25,7 @@ interface GroupDependencies {
 	readonly finish: (test: TestTask, report: Report) => void;
 }
 
-/** All tests must be of the same kind. Returns those to run again alone: apparent primes, to confirm them, or after an error all unaborted ones. */
+/** All tests must be of the same kind. Returns the tests to repeat alone: apparent primes or, after an error, all that were not aborted. */
 export async function testGroup(group: readonly TestTask[], dependencies: GroupDependencies): Promise<readonly TestTask[]> {
 	const { createSquarer, contextFor, finish } = dependencies;
 	const kind = kindOf(group[0]!);

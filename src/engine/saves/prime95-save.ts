@@ -38,7 +38,7 @@ const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
 };
 
 export interface Prime95Save extends Save {
-	/** Prime95 stores 2^proofPower residues for a proof of the test in a separate file. 0 if there is no proof, or it has several parts or another version than 2. */
+	/** Prime95 stores 2^proofPower residues for the test's proof in a separate file. 0 unless it plans a proof of version 2 in a single part. */
 	readonly proofPower: number;
 }
 

@@ -22,7 +22,7 @@ export async function removeOldSaves(folder: string): Promise<void> {
 	}
 }
 
-/** Removes the saves of this exponent's finished tests. If no save is left, or a full disk allowed none, it also removes the residues for a proof. */
+/** Removes the saves of this exponent's finished tests, and residues for a proof that are left without any save, as can happen on a full disk. */
 export async function removeFinishedSaves(folder: string, exponent: number): Promise<void> {
 	const listSaves = async () => (await namesIn(folder)).filter((name) => name.startsWith(`M${exponent}-`) && name.endsWith(".save"));
 	for (const name of await listSaves()) await removeIfFinished(join(folder, name));

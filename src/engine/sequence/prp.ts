@@ -19,7 +19,7 @@ import { Sequence, type SequenceOptions, type Unshifted, unshifted } from "./seq
 /** The approximate maximum distance between two checks. It limits the work that an error can cost. */
 const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
- * For N squarings between two checks, the best block length is L = sqrt(N * BLOCK_COST_RATIO). That minimizes the overhead: N / L multiplications
+ * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That minimizes the overhead: S / L multiplications
  * that each take as long as 12 squarings, plus a check that takes as long as 1.5 L.
  */
 const BLOCK_COST_RATIO = 12 / 1.5;

@@ -54,7 +54,7 @@ export abstract class Sequence {
 
 	/** Whether a check must be made before the next advance(). */
 	abstract get checkDue(): boolean;
-	/** Does up to `count` squarings, or fewer if a check comes first. Returns the number of squarings done. */
+	/** Does up to `count` squarings, or fewer if a check or the end comes first. Returns the number of squarings done. */
 	abstract advance(count: number): number;
 	/** Runs the check that is due. If it passes, the current point becomes the verified one. If it is aborted, it remains due. */
 	abstract check(pause: Pause): Promise<boolean>;

@@ -1,6 +1,6 @@
 // The main file of a small compiler that translates a kernel, the generated SIMD code for squaring or factoring, into x86-64 machine code at build time.
-// Its input is the syntax tree from syntax-tree.ts. It inlines short functions (inline.ts), compiles the others (function.ts), and appends the entry points
-// for the host (system.ts) and the constants. library-files.ts then wraps the result in a shared library.
+// Its input is the syntax tree from syntax-tree.ts. It inlines short functions (inline.ts), compiles those that remain (function.ts), and appends the entry
+// points for the host (system.ts) and the constants. library-files.ts then wraps the result in a shared library.
 import { ENTRY_PREFIXES, PROCESSOR_CHECK, SYSTEM_FUNCTIONS } from "../native-library.ts";
 import { Assembler, Label, type VectorSet } from "./assembler.ts";
 import { type FunctionNode, type Module, flatten } from "./syntax-tree.ts";

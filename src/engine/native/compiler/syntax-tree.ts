@@ -9,7 +9,7 @@ import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } fro
 
 type Operator = Condition | "+" | "-" | "*" | "/" | "%" | "&" | "<<" | ">>";
 
-/** Each kind of node has its subexpressions in `parts`, so that one function can walk all kinds. */
+/** Subexpressions are always in `parts`, so that one function can walk all kinds. */
 export type Expression =
 	| { readonly kind: "number"; readonly value: number }
 	/** A global or a local variable. The scope of a local variable is the whole function. */
