@@ -171,7 +171,8 @@ export class SquarerSource {
 
 	/** Returns a squarer to confirm a result. Where possible it has the next longer transform, which is unlikely to make the same errors. */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
-		return this.#create(exponent, { length: nextLength(transformLength), slots });
+		// The length is 0 if the first run ended with BigInt, for example after several errors.
+		return this.#create(exponent, { length: nextLength(transformLength || this.#lengthFor(exponent)), slots });
 	}
 
 	#usesBigInt(exponent: number): boolean {

@@ -1,4 +1,4 @@
-// The memory of squarers for the second stage of P-1: there is room for its polynomials, and the limits are observed.
+// The squarers that SquarerSource creates: they have room for the polynomials of P-1's second stage, observe the memory limits, and are long enough.
 import { expect, it } from "vitest";
 import { chooseStageTwo } from "../../../src/engine/factoring/stage-two-plan.ts";
 import type { KernelName } from "../../../src/engine/kernel/variants.ts";
@@ -57,4 +57,9 @@ it("has room for polynomials with the next kernel if the first one fails their c
 	const source = sourceOf({ threads: 1, kernels: new FirstKernelFails(["wasm-fma-128", "wasm-128"]) });
 	const squarer = await source.fastest(20_011, { pause, slots: 101, coefficients: 64 });
 	expect(squarer).toMatchObject({ kernel: "wasm-128", slots: 101, coefficients: 64 });
+});
+
+it("confirms a result with a transform that is long enough, even if the first run ended with BigInt", () => {
+	const source = sourceOf({ threads: 1, kernels: new TrustedKernels(["wasm-128"]) });
+	expect(source.different(21_701, 0).transformLength).toBeGreaterThan(lengthFor(21_701, "wasm-128"));
 });
