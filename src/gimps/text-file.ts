@@ -1,7 +1,7 @@
 // Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, its links, and if possible its permissions and
 // owner. Changes are synced to disk, except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
-import { existsSync, realpathSync, statSync, truncateSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, lstatSync, readlinkSync, realpathSync, statSync, truncateSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
@@ -50,7 +50,7 @@ export function truncateText(path: string, length: number): void {
 export function replaceText(path: string, text: ByteString, redoLog: string): void {
 	const before = readBytes(path);
 	const after = encodeLike(before, text);
-	const target = ifPresent(() => realpathSync(path)) ?? path;
+	const target = followLinks(path);
 	const stats = statSync(target, { throwIfNoEntry: false });
 	const hasHardLinks = stats !== undefined && stats.nlink > 1;
 	try {
@@ -79,6 +79,14 @@ export function finishReplacing(path: string, redoLog: string): void {
 		writeFileSync(path, after, { encoding: "latin1", flag: "r+", flush: true });
 	}
 	rmSync(redoLog, { force: true });
+}
+
+/** Like realpathSync(), but the file that the links lead to need not exist. */
+function followLinks(path: string): string {
+	const existing = ifPresent(() => realpathSync(path));
+	if (existing !== undefined) return existing;
+	const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+	return isLink ? followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path))) : path;
 }
 
 function readBytes(path: string): Buffer {

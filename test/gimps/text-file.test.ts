@@ -62,6 +62,13 @@ describe("a text file that others change too", () => {
 		expect((await readdir(folder)).toSorted()).toEqual(["a", "b", "elsewhere"]);
 	});
 
+	it("is created behind a link whose target is missing", async () => {
+		await mkdir(path("elsewhere"));
+		await symlink("elsewhere/list.txt", path("a"));
+		replaceText(path("a"), "one\n", path("redo-log"));
+		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual(["elsewhere/list.txt", "one\n"]);
+	});
+
 	const [before, after] = ["Test=61\nTest=89\n", "Test=89\n"];
 	it.each([
 		["before its first change", before, after],
