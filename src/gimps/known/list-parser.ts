@@ -69,7 +69,7 @@ export class ListParser {
 			return null;
 		}
 		const names = cells.map((cell) => cell.toLowerCase().replaceAll(/[^a-z0-9]/g, ""));
-		if (names.includes("exponent") && names.some((name) => name in ROW_PARSERS)) {
+		if (names.includes("exponent") && names.some((name) => Object.hasOwn(ROW_PARSERS, name))) {
 			this.#columns = new Map(names.map((name, column) => [name, column]));
 			this.#delimiter = delimiter;
 			return null;

@@ -41,6 +41,10 @@ describe("a list of factors", () => {
 		expect(read("15,1\n999999937,12\n20021,618583\n11,1", 3, 100).facts).toEqual([M11]);
 	});
 
+	it("is not recognized by a column that is named like a property of all objects", () => {
+		expect(read("exponent,constructor\n11,x").unknown).toBe("exponent,constructor");
+	});
+
 	it("with rounded numbers has an unknown format", () => {
 		expect(read("2.0021E+04,618583")).toEqual({ facts: ["not understood"], unknown: "2.0021E+04,618583" });
 	});
