@@ -90,7 +90,7 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
 	["cert", parseCert],
 ]);
 
-/** Returns undefined for a comment. */
+/** Returns undefined for a comment. An assignment that is indented or in quotes is refused instead, so that the user notices it. */
 export function parseLine(line: string): Assignment | Refusal | undefined {
 	const text = line.normalize("NFKC").replace(DASHES, "-");
 	if (!NOT_A_COMMENT.test(text)) {

@@ -34,7 +34,7 @@ const NO_FMA_PENALTY = 0.06;
 /** Bits per word to add if the weights (factors applied to the words before the transform) come from a table, and so are correctly rounded. */
 const TABLED_WEIGHTS_BONUS = 0.09;
 
-/** The largest p that this length can square reliably. The default is a kernel that squares several numbers at once, and has no table of weights. */
+/** The largest p that this length can square reliably. The default kernel squares several numbers at once and has no table of weights. */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
 	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
 	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);

@@ -1,6 +1,6 @@
 // Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares large numbers, and the fast ones rely on
-// experimental features of V8 and Node. So before a compute process uses a kernel and a shape (arrangement of the data) for real work, they do a small
-// computation, and every bit of the result is compared with BigInt.
+// experimental features of V8 and Node. So before a compute process uses a kernel and a shape (arrangement of the data) for real work, it runs a small
+// computation with that kernel and a similar shape, and compares every bit of the result with BigInt's.
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
 import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
@@ -17,7 +17,7 @@ const SHORT_LENGTH = 256;
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
 const BITS_PER_WORD = 19;
-/** A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4. Coefficient 1 is stored in slot 0, and -1 discards one. */
+/** A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4. Coefficient 1 is stored in slot 0, and -1 discards the others. */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
 
 /** A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check usually takes a few milliseconds. */

@@ -54,7 +54,7 @@ export interface Squarer {
 	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
 	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
-	/** Returns and resets the largest rounding error: the distance of a result from an integer, 0 to 0.5. It is 0 for BigInt. */
+	/** Returns and resets the largest rounding error that was measured: the distance of a result from an integer, 0 to 0.5. It is 0 for BigInt. */
 	takeRoundOff(): number;
 	/** Ends the helper threads, if any. It may be called more than once. */
 	close(): void;

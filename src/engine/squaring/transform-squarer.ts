@@ -1,6 +1,6 @@
 // The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It splits a number into words and squares it with a
 // floating-point Fourier transform: the weighted transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this file
-// converts between its words and bytes or BigInts. Results can be trusted as long as takeRoundOff() stays below 0.4. All methods block.
+// converts between its words and bytes or BigInts. Callers must check that takeRoundOff() stays within ROUND_OFF_LIMIT. All methods block.
 import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";

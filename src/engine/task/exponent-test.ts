@@ -1,6 +1,6 @@
 // How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the primality test from the start or from a save
 // (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an apparent
-// prime is confirmed by a second, independent LL run, with a longer Fourier transform if it uses one.
+// prime is confirmed by a second, independent LL run, normally with a longer Fourier transform.
 import {
 	EngineError,
 	type FactoredResult,

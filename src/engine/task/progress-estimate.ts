@@ -8,7 +8,7 @@ const MEASURED_SHARE = 1 / 50;
 export class ProgressEstimate {
 	readonly #exponent: number;
 	readonly #onOverall: (progress: OverallProgress) => void;
-	/** The expected duration of each stage, in order. Measurements do not change these weights, so they cannot make the completed share jump back. */
+	/** The expected duration of each stage, in order. It is not corrected by measurements, which could make the completed share jump back. */
 	readonly #expectedSeconds: Map<Stage, number>;
 	/** The point from which the speed of the current stage is measured: its first update, or its start if it was resumed. */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
