@@ -31,6 +31,8 @@ export class BrowserStorage {
 	#database: IDBDatabase | null = null;
 	/** The batches of each journal, by key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
+	/** The changes that are already in memory, each with the batches that it added. */
+	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
 	#notes: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [], unwritten: [] };
 
 	static async open(): Promise<BrowserStorage> {
@@ -83,25 +85,13 @@ export class BrowserStorage {
 		return { rows: Uint32Array.from(rows), finders };
 	}
 
-	/** Applies a change of the node's state in one transaction. Resolves when it is committed. */
+	/** Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node calls again with the same object. */
 	async store(change: StateChange): Promise<void> {
-		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
-		for (const key of dropKeys) this.#journals.delete(key);
-		const added = batches.filter((batch) => this.#append(batch));
-		const notes = this.#notes;
-		this.#notes = {
-			...notes,
-			// `standing` holds the new `known` and `wrong`, if they have changed.
-			...change.standing,
-			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
-			lease: change.lease ?? notes.lease,
-			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
-			unwritten: change.unwritten ?? notes.unwritten,
-		};
+		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
 		if (this.#database === null) return;
 		const transaction = this.#database.transaction(["pages", "values"], "readwrite");
 		const batchStore = transaction.objectStore("pages");
-		for (const key of dropKeys) batchStore.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
+		for (const key of change.dropKeys ?? []) batchStore.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
 		for (const { batch, hash } of added) batchStore.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
 		transaction.objectStore("values").put(this.#notes, "notes");
 		await committed(transaction);
@@ -121,6 +111,25 @@ export class BrowserStorage {
 				bytes += byteLength(batchText(batch));
 			}
 		return { batches, bytes, remaining: [] };
+	}
+
+	/** Returns the batches that were added. */
+	#applyInMemory(change: StateChange): readonly HashedBatch[] {
+		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
+		for (const key of dropKeys) this.#journals.delete(key);
+		const added = batches.filter((batch) => this.#append(batch));
+		const notes = this.#notes;
+		this.#notes = {
+			...notes,
+			// `standing` holds the new `known` and `wrong`, if they have changed.
+			...change.standing,
+			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
+			lease: change.lease ?? notes.lease,
+			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
+			unwritten: change.unwritten ?? notes.unwritten,
+		};
+		this.#applied.set(change, added);
+		return added;
 	}
 
 	/** Returns false, and ignores the batch, unless it is the next one of its journal. */
