@@ -58,6 +58,8 @@ const respond: Respond = (state, message) => {
 };
 
 function start({ id, caller, peers, kernel }: Start): void {
+	// The first heartbeat starts the page's watchdog, so it must be sent before the student's function can hang.
+	sendToPage({ type: "heartbeat" });
 	sendToEngine({ type: "kernel", bytes: kernel });
 	startBrowserNode(
 		{
