@@ -24,7 +24,7 @@ const MENUS = {
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
 		format: (count: number) => plural(count, "hop"),
 	},
-	delay: { label: "A message takes on average", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${formatInt(ms)} ms` },
+	delay: { label: "Mean delay per link:", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${formatInt(ms)} ms` },
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];

@@ -104,8 +104,8 @@ export function Ring(props: RingProps) {
 }
 
 /**
- * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy, otherwise "duplicate". The "fallback" is
- * the first copy that replaced the one over a cut link; it is highlighted.
+ * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy, otherwise "duplicate". The link of the
+ * `fallback`, the copy that made up for a cut, is highlighted.
  */
 function classifyLinks(transmissions: readonly Transmission[], { position, fallback }: BroadcastProps): ReadonlyMap<string, string> {
 	const linkClasses = new Map<string, string>();

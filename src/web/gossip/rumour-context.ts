@@ -14,7 +14,7 @@ export type Cause =
 export type RumourContext = Cause & {
 	/** If the cause is a cut, the previous rumour from the same node, if there is one; otherwise null. */
 	readonly previous: Broadcast | null;
-	/** All links at the time when the rumour started. */
+	/** All links at the time when the view switched to this rumour, normally when it started. */
 	readonly links: readonly ShownLink[];
 };
 

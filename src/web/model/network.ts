@@ -61,7 +61,7 @@ export class Network {
 	selectedId: number | null = null;
 	/** The findKey() of the prime that the gossip view replays; null for the latest rumour. */
 	replayedKey: string | null = null;
-	/** The node that starts the next rumour; null for the one that started the last. */
+	/** The node at which the gossip view repeats a rumour, for example after a cut; null for the one that started the latest. */
 	starter: number | null = null;
 	/** Whether the user has cut a link in the gossip view since the page was opened. */
 	hasUserCut = false;
@@ -77,7 +77,7 @@ export class Network {
 		this.onChange();
 	}
 
-	/** Applies an event of the stream GET /nodes/events, unless it is unknown or invalid. "pace" has speed samples; "reach" says whether a node responds. */
+	/** Applies an event of the stream GET /nodes/events. "pace" has speed samples; "reach" says whether a node responds. */
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];

@@ -22,7 +22,7 @@ export class NodeRecord {
 	isReachable: boolean | null = null;
 	/** Why it does not respond. */
 	reason = "";
-	/** When it stopped responding, in Unix seconds; null if it responds, or was already down when the page was opened. */
+	/** When it stopped responding, in Unix seconds; null if it responds, or if the page did not see it stop. */
 	silentSince: number | null = null;
 	state: ShownState | null = null;
 	/** The process that sent the state; null if the node does not belong to a cluster. */

@@ -1,6 +1,5 @@
 // The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the routine ones summarised, or those of one type, or the
-// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it: while it is scrolled
-// down, and from when the pointer or the focus enters it until either of them leaves.
+// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it; see useFreezing().
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LogLine, Message } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
@@ -122,7 +121,7 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 	);
 }
 
-/** Tracks whether the user is reading the list. `list` is the ref for its element, and `handlers` are that element's event handlers. */
+/** Scrolling down, or entering the list with the pointer or the focus, freezes it. `list` is the ref for its element, and `handlers` are its event handlers. */
 function useFreezing() {
 	const list = useRef<HTMLDivElement>(null);
 	const [isInside, setInside] = useState(false);

@@ -134,6 +134,7 @@ function explainAbsence(node: NodeRecord): string {
 	if (process === undefined) return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
 	// node.pid is the process that responded last.
 	if (process.pid !== null) return process.pid === node.pid ? `Hanging: ${reason}.` : "Starting.";
+	if (process.ended_at === null) return "Not started yet.";
 	if (process.starts_at === null) return "Stopped. It will not be restarted automatically.";
 	return `Exited. It will be restarted in ${secondsUntil(process.starts_at)} s.`;
 }

@@ -51,7 +51,7 @@ export function Search() {
 
 /**
  * Summarises what has happened since the user last saw this view, if that was a while ago. The summary stays until the user closes it, even after a reload.
- * `resolvedCount` is the number of exponents that have a recorded result; null if no node reports it.
+ * `resolvedCount` is the number of exponents in the range that have an accepted result; null if no node reports it.
  */
 function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | null }) {
 	/** The time of the summarised visit in Unix seconds, and the resolvedCount at that time. */
