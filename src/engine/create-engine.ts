@@ -1,5 +1,5 @@
 // Implements the Engine (engine.ts) as a pool of child processes, called compute processes. Requests wait in a queue, and processes are started on
-// demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in a new one. After a crash, new processes
+// demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in another one. After a crash, new processes
 // use slower but safer code.
 import { type Engine, EngineError, type EngineOptions, type TestOptions } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";

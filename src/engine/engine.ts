@@ -194,7 +194,7 @@ export interface TrialSearch {
 interface PMinusOneBounds {
 	readonly method: "P-1";
 	readonly b1: number;
-	/** Without b2, or with b2 <= b1, there is no second stage. "auto" picks a fixed multiple of b1, or 0 if a second stage is not possible. */
+	/** Without b2, or with b2 <= b1, there is no second stage. "auto" picks a fixed multiple of b1, up to MAX_B2, or 0 if that stage is not possible. */
 	readonly b2?: number | "auto";
 }
 

@@ -13,7 +13,7 @@ import { bitsForK, kForBits } from "./trial-factoring.ts";
 
 type PMinusOneSearch = Exclude<FactorSearch, TrialSearch>;
 
-/** With this ratio of B2 to B1, the second stage of P-1 takes roughly 0.1 to 5 times as long as the first, depending on B1 and the memory. */
+/** With this ratio of B2 to B1, the second stage of P-1 typically takes 0.1 to 5 times as long as the first, depending on B1 and the memory. */
 const BALANCED_B2_RATIO = 30;
 
 export interface FactorOrder {

@@ -65,7 +65,7 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });
 	const h = stage.result().residue;
-	// Saves the result if something slow follows: the second stage, or the gcd of large numbers, which takes minutes.
+	// Saves the result if something slow follows: the second stage, or the gcd of large numbers, which can take minutes.
 	if (b2 > b1 || exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();
 	stage.squarer.close();
 	return { h, transformLength: squarer.transformLength };

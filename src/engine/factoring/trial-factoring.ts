@@ -110,7 +110,7 @@ function nsPerK(kernel: FactorKernel, exponent: number, bits: number): number {
 /** Factors of this size are tried to measure the speed of this machine. */
 const MEASURED_BITS = 64;
 
-/** Measures the time of trial factoring on this machine, as a multiple of that on a typical one. This takes 0.1 to 1 s. */
+/** Measures the time of trial factoring on this machine, as a multiple of that on a typical one. This takes up to about a second. */
 export function measureSlowness(kernel: FactorKernel, exponent: number): number {
 	return measureNsPerK(kernel, exponent, MEASURED_BITS) / nsPerK(kernel, exponent, MEASURED_BITS);
 }
