@@ -204,6 +204,13 @@ if __name__ == "__main__":
 		expect(await editor().inputValue()).toBe(SOLUTION);
 	});
 
+	test("keeps every character, even if several are typed within one frame", async () => {
+		await write("// ");
+		await page.keyboard.type("abcdefghijklmnop");
+		await page.locator("main[aria-busy=false]").waitFor();
+		expect(await editor().inputValue()).toBe("// abcdefghijklmnop");
+	});
+
 	test("Ctrl+/ comments a line out and in again, and keeps its indentation", async () => {
 		await write("    //const a = 1;");
 		await editor().press("Control+/");

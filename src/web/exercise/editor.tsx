@@ -1,6 +1,6 @@
 // The exercise's code editor: syntax highlighting, line numbers, automatic indentation, and Ctrl+/ for comments. It is a textarea with transparent text on
 // top of a <pre> that shows the highlighted code. Its own changes go through typeText(), so that the browser's undo works for them too.
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Language } from "./functions.ts";
 
 /** `tokens` matches what is highlighted: a comment (group 1), a string (group 2), or else a keyword. */
@@ -31,8 +31,9 @@ export function Editor({ code, language, errorLine, onInput }: EditorProps) {
 	const highlighted = useRef<HTMLPreElement>(null);
 	const { comment, indent, tokens } = SYNTAX[language];
 	const syncScroll = (): void => highlighted.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
-	// Code that the parent sets, such as an example, is "typed" into the textarea, so that the user can undo it.
-	useEffect(() => {
+	// Code that the parent sets, such as an example, is "typed" into the textarea, so that the user can undo it. This must be a layout effect: a
+	// normal one may run after the next keystroke, and would then overwrite it with the outdated code.
+	useLayoutEffect(() => {
 		const { current } = area;
 		if (current === null || current.value === code) return;
 		const focused = document.activeElement;
