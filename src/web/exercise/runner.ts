@@ -9,9 +9,6 @@ import type { Language } from "./functions.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Report, Result } from "./worker.ts";
 
-/** How long findSyntaxErrorLine() waits for the browser to report the error. */
-const SYNTAX_CHECK_TIMEOUT_MS = 500;
-
 export interface Attempt {
 	readonly code: string;
 	readonly language: Language;
@@ -76,7 +73,7 @@ export class Runner {
 		else if (report.type === "calling") run.lastMessage = report.message;
 		else if (report.type === "result") this.#finish(report);
 		else if (report.type === "load-error")
-			this.#finish({ ...report, line: report.isSyntaxError ? await findSyntaxErrorLine(run.attempt.code) : report.line });
+			this.#finish({ ...report, line: (report.isSyntaxError ? await findSyntaxErrorLine(run.attempt.code) : null) ?? report.line });
 	}
 
 	#handleHang(): void {
@@ -95,14 +92,15 @@ export class Runner {
 
 /** Not all browsers report the line of a syntax error in a module, so this loads the code once more, as a classic script in a temporary worker. */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
-	const script = code.replaceAll(/^export (default )?/gm, "");
+	// If the script has no syntax error, its first statement throws. So there is always an "error" event, and the visitor's code never runs.
+	const script = `throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
 	const worker = new Worker(url);
 	const line = await new Promise<number | null>((resolve) => {
-		setTimeout(() => resolve(null), SYNTAX_CHECK_TIMEOUT_MS);
 		worker.addEventListener("error", (event) => {
 			event.preventDefault();
-			resolve(event.lineno || null);
+			// The event has no message if the worker could not be loaded.
+			resolve(/SyntaxError/.test(event.message) ? event.lineno || null : null);
 		});
 	});
 	worker.terminate();
