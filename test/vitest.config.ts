@@ -8,7 +8,11 @@ const JUDGED = ["test/lab/judge/{own-daemon,agreement}.test.ts"];
 /** The judge checks deadlines below a second in these files, or starts many nodes, so they run after the others. All have the tag `long`. */
 const MANY_JUDGED = ["test/lab/judge/{foreign-nodes,network,smallest-node}.test.ts"];
 /** These files run real processes and browsers in real time. */
-const LIVE = ["test/end-to-end/**/*.test.ts", "test/lab/judge/endings.test.ts", "test/web/{page,browser,standalone,exercise,join}.test.ts"];
+const LIVE = [
+	"test/end-to-end/**/*.test.ts",
+	"test/lab/judge/endings.test.ts",
+	"test/web/{page,browser,standalone,exercise,join,class,tampered}.test.ts",
+];
 /** This file is so sensitive to load that it runs alone. */
 const TIMED = ["test/end-to-end/attacks.test.ts"];
 /** The timeouts are generous, for busy machines. Only a failing test reaches them. */
