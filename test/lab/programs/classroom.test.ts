@@ -213,9 +213,9 @@ test("a reported level above the judge's highest counts as the highest", async (
 test("a name or a level of the wrong type does not end the class", async () => {
 	// String() and Number() throw for this object.
 	const invalid = { toString: 0 } as never;
-	const { sendToClass } = await enter(invalid, "machine 1");
+	const { sendToClass } = await joinClass(invalid, "machine 1");
 	sendToClass({ type: "passes", level: invalid });
 	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
 	expect(classroom.students[0]?.level).toBe(0);
-	expect((await enter("ben", "machine 2")).id).toBe(12);
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
 });
