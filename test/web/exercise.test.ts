@@ -103,6 +103,18 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		expect(await write(SOLUTION)).toBe(9);
 	});
 
+	test("names that message even if the worker sent its last heartbeat for the same call", async () => {
+		// The first call is slow, so a heartbeat is due when the worker next reads the clock, at call 32.
+		await write(`let calls = 0;
+			export function respond() {
+				const start = Date.now();
+				calls++;
+				while (calls === 32 || (calls === 1 && Date.now() - start < 150));
+				return [];
+			}`);
+		expect(await page.locator("#code-error").innerText()).toContain("never ends when it gets a");
+	});
+
 	test("is busy from an edit until the verdict for that edit, even if an earlier run ends in between", async () => {
 		const typing = await open();
 		await typing.locator("main[aria-busy=false]").waitFor();

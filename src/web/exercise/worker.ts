@@ -117,8 +117,9 @@ function catchErrors(loaded: LoadedFunction, beforeCall: (message: Message) => v
 	const errors: FunctionError[] = [];
 	const respond: Respond = (state, message) => {
 		try {
+			calls++;
 			beforeCall(message);
-			if (++calls % CALLS_PER_CLOCK_READ === 0) sendHeartbeatIfDue();
+			if (calls % CALLS_PER_CLOCK_READ === 0) sendHeartbeatIfDue();
 			return callRespond(loaded.respond, state, message);
 		} catch (error) {
 			const { message: reason = String(error), stack = "" } = error instanceof Error ? error : {};
