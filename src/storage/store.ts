@@ -48,7 +48,7 @@ export interface RecordsChunk {
 
 /** Batches are added to a chunk until it has at least this many records. The main thread needs about a millisecond for them. */
 const RECORDS_PER_CHUNK = 4_096;
-/** A record takes at least four bytes. */
+/** Each factor in a list of imported factors counts as a record here, and takes at least four bytes. */
 const MAX_RECORDS_PER_BATCH = MAX_BATCH_BYTES / 4;
 
 export class Store {

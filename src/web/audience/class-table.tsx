@@ -46,7 +46,7 @@ function describeProgress({ level, condition, since, next, last_words: lastOutpu
 		case "ended": {
 			// Skips lines such as ^^^^, with which Python points to an error.
 			const lines = lastOutput.split("\n").filter((line) => /\w/.test(line));
-			return `crashed ${since === 0 ? "earlier" : `${elapsed} ago`}: ${lines.slice(-2).join(" ")}`;
+			return `stopped ${since === 0 ? "earlier" : `${elapsed} ago`}: ${lines.slice(-2).join(" ")}`;
 		}
 		case "away":
 			return since === 0 ? "has not come back yet" : `left ${elapsed} ago`;

@@ -16,7 +16,7 @@ import { DURATION_MS, FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, 
 const DELAY_RANGE_MS = [250, 900] as const;
 /** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
 const SEARCH_RANGE_MS = [2_000, 28_000] as const;
-/** At this number the network counts as flooded, and the run ends. A correct function sends far fewer. */
+/** After this many messages the network counts as flooded, and the run ends. A correct function sends far fewer. */
 const MAX_MESSAGES = 25_000;
 /** Nodes do not periodically repeat their largest prime here. That would hide a function's failure to forward it. */
 const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };

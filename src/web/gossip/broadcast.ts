@@ -45,7 +45,7 @@ export interface BroadcastProps {
 	readonly fallback: Transmission | null;
 }
 
-/** A copy counts as lost if its receiver has not reported it this long after it was sent, or after the cluster's last pause. */
+/** A copy counts as lost if its receiver has not reported it within this time. The time starts again when a paused cluster resumes. */
 const LOST_AFTER_SECONDS = 1.5;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;
