@@ -193,6 +193,23 @@ if __name__ == "__main__":
 			expect(await write(ORIGINAL)).toBe(9);
 		});
 
+		test("an interpreter that takes seconds to load is not mistaken for an endless loop", async () => {
+			const slow = await open();
+			// Appends a pause of 3 s to the interpreter's script.
+			await slow.evaluate(`{
+				const { blob } = Response.prototype;
+				Response.prototype.blob = async function () {
+					const file = await blob.call(this);
+					const pause = ";await new Promise((resolve) => setTimeout(resolve, 3000));";
+					return file.type === "text/javascript" ? new Blob([file, pause], { type: file.type }) : file;
+				};
+			}`);
+			await slow.getByRole("button", { name: "Python" }).click();
+			await slow.locator("main[aria-busy=false]").waitFor();
+			expect(await slow.locator("#code-error").innerText()).toBe("");
+			await slow.context().close();
+		});
+
 		test("mistakes are reported with their lines, and an endless loop is ended", async () => {
 			await write(ORIGINAL.replace("STATE[", "STATES["));
 			expect(await page.locator("#code-error").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' isn't defined/);

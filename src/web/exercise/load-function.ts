@@ -43,11 +43,11 @@ export const PYTHON_FILE = "respond.py";
 const PYTHON_HEAP_BYTES = 16_777_216;
 let python: Python | undefined;
 
-/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. */
-export async function loadFunction({ code, python: files }: Source): Promise<LoadedFunction> {
-	if (files === null) return loadModule(code);
-	python ??= await loadPython(files);
-	return { respond: python.load(code, PYTHON_FILE), file: PYTHON_FILE };
+/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. Calls `onReady` just before it runs the code. */
+export async function loadFunction({ code, python: files }: Source, onReady = (): void => {}): Promise<LoadedFunction> {
+	if (files !== null) python ??= await loadPython(files);
+	onReady();
+	return files === null ? loadModule(code) : { respond: python!.load(code, PYTHON_FILE), file: PYTHON_FILE };
 }
 
 async function loadPython({ script, wasm }: PythonFiles): Promise<Python> {

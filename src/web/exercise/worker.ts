@@ -69,12 +69,13 @@ addEventListener("message", ({ data }: MessageEvent<Command>) => {
 async function execute(command: Command): Promise<void> {
 	calls = 0;
 	lastHeartbeatAt = 0;
-	sendHeartbeatIfDue();
+	if (command.type === "cut" || command.type === "rumour") sendHeartbeatIfDue();
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 	let loaded: LoadedFunction | null;
 	try {
-		loaded = command.source && (await loadFunction(command.source));
+		// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter is loaded, which may take seconds.
+		loaded = command.source && (await loadFunction(command.source, sendHeartbeatIfDue));
 	} catch (error) {
 		const { message: reason, stack = "" } = error as Error;
 		return report({ type: "load-error", reason, line: lineInStack(stack, PYTHON_FILE), isSyntaxError: error instanceof SyntaxError });
