@@ -1,5 +1,5 @@
 // Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture() looks for hardware errors by
-// running self-checking squarings with many transform lengths and all usable kernels. The work runs in child processes (process/measure-main.ts), because it
+// running self-checking squarings with many transform lengths and several kernels. The work runs in child processes (process/measure-main.ts), because it
 // needs V8 flags. Both functions reject if a child dies.
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -14,7 +14,7 @@ export const BENCH_EXPONENTS = [11_213, 44_497, 86_243, 216_091, 1_257_787, 6_97
 /** The flags of a compute process after 0 crashes, which enable all features. */
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
-/** Calls onKernels with the kernels that are measured, and then onRow with each measurement. */
+/** Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects if the chosen kernel cannot be used. */
 export async function bench(
 	order: BenchOrder,
 	onRow: (row: BenchRow) => void,

@@ -83,7 +83,7 @@ export interface KernelFunctions {
 	prepareMultiplier(): void;
 	/** Computes one of the CONVOLVE_PARTS parts of a cyclic product of polynomials. The results still need settle(). */
 	convolve(coefficients: number, oddRadix: number, part: number): void;
-	/** Makes a normal residue of a result of convolve() at `main`: transforms its rows back, and does a column pass, which carries. */
+	/** Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and does a column pass, which carries. */
 	settle(): void;
 	/** Weights and transforms the columns of a group, after the host has written words there. */
 	loadGroup(group: number): void;
@@ -157,7 +157,7 @@ export const POLYNOMIAL = { one: 0, scale: 8, entries: 16, first: 0, second: 4, 
 /** A product of polynomials takes this many calls of convolve(), because a call cannot be interrupted. */
 export const CONVOLVE_PARTS = 16;
 
-/** convolve() tries to keep the pieces on which it works within this size, so that they can stay in the L2 cache. */
+/** convolve() tries to keep its work area within this size, so that it can stay in the L2 cache. */
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 
 /** Offsets of the two counters of the threads' barrier, and of the counter of work items. They are 64 bytes apart, a cache line on most processors. */

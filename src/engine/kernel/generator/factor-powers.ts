@@ -16,14 +16,14 @@ import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 const VECTORS = 8;
 /** Where the operations of these vectors are interleaved, each vector starts this many operations after the previous one. This distance was the fastest. */
 const INTERLEAVE_LAG = 6;
-/** The first approximation of 1 / q is q, which is correct in 3 bits. Each step of Newton's method doubles the number of correct bits. */
+/** The first approximation of 1 / q modulo W is q, whose lowest 3 bits are correct. Each step of Newton's method doubles the number of correct bits. */
 const INITIAL_BITS = 3;
 
 /** Emits the steps for one vector of candidates. */
 interface PowerSteps {
 	/** Squares x, reduces it, and doubles it if `step` says so. `step` is the mask or factor that the host has stored for this squaring. */
 	readonly square: (step: string) => void;
-	/** For a factor, x ends as 1 plus a small multiple of q. Returns that multiple, (x - 1) / q modulo W; with doubles, minus its square. */
+	/** For a factor, x ends as 1 plus a small multiple of q. Returns the quotient (x - 1) / q modulo W; with doubles, minus its square. */
 	readonly finish: () => Vector;
 }
 

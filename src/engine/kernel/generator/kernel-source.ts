@@ -1,4 +1,4 @@
-// The entry point of the generator, which emits a kernel: the SIMD code that squares a number modulo 2^p - 1 with a weighted FFT. The data is a
+// The main file of the generator for squaring kernels: the SIMD code that squares a number modulo 2^p - 1 with a weighted FFT. The data is a
 // matrix of vectors, and each iteration (one squaring) goes through it twice:
 //
 //   row pass      for each row and its mirror row, with the conjugate roots: rest of the FFT, square, start of the inverse FFT   (row-pass.ts)

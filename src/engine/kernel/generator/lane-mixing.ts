@@ -6,8 +6,8 @@
 //
 //   lane l := z[0] + z[1] zeta(l) + z[2] zeta(l)^2 + ... + z[L - 1] zeta(l)^(L - 1)      With 2 lanes: (z[0] + z[1] zeta(0), z[0] - z[1] zeta(0))
 //
-// Unmixing is the inverse, times L. All but one or two rows form pairs with conjugate zeta. The second, the mirror row, has its lanes reversed after mixing,
-// so that conjugate points are in the same lane. The emitted pointer `roots` leads to the row's powers of zeta(l), which ../../transform/roots.ts computes.
+// Unmixing is the inverse, times L. Most rows form pairs with conjugate zeta. The second row of a pair, the mirror row, has its lanes reversed after mixing,
+// so that conjugate points are in the same lane. The emitted pointer `roots` leads to the row's factors for this stage, from ../../transform/roots.ts.
 import { CONSTANTS } from "../kernel.ts";
 import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";

@@ -6,8 +6,8 @@
 //   ->  multiply point by point  ->  inverse FFT  ->  copy the points into the result's slots
 //
 // A point can be multiplied only together with its mirror point, which has the conjugate root in both FFTs (point-product.ts). So each row of the work area
-// has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the mirror points of row j are in the
-// second half of another row, which entry j of the POLYNOMIAL record names.
+// has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the first half of row j has its mirror
+// points in the second half of the row that entry j of the POLYNOMIAL record names. That can be row j itself.
 //
 // In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a matrix. Apart from the special rows, its rows form pairs that
 // contain each other's mirror points: g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are not defined here.
@@ -26,7 +26,7 @@ export function emitPolynomials(e: Emitter): void {
 	emitTransforms(e);
 	emitConvolution(e);
 	e.line(`
-/** Makes a normal residue of a coefficient of the result: transforms its rows back, and does a column pass, which carries. */
+/** Turns a coefficient of the result into a normal residue: transforms its rows back, and does a column pass, which carries. */
 export function settle(): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const p = g_main + specialRow(s) * g_pitch;

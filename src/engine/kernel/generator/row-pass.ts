@@ -2,7 +2,7 @@
 // remains is a separate FFT for each row. To square a point, the kernel also needs its mirror point, which has the conjugate root (point-product.ts). The
 // mirror points of a row are usually in one other row, in reverse order. So for each pair of a row and its mirror row, the emitted code does this:
 //
-//   forwardRow() for both   the stage across the lanes (lane-mixing.ts) unless they hold separate residues, and all radix-4 stages except the last
+//   forwardRow() for both   the stage across the lanes, if there is one (lane-mixing.ts), and all radix-4 stages except the last
 //   rowProduct()            the last stage, the squares (or the products with the multiplier), and the first inverse stage
 //   inverseRow() for both   the other inverse stages
 //

@@ -4,7 +4,7 @@
 //   s = 0   row 0, a polynomial modulo y^n - 1. Points 0 and 1 are their own mirrors. Each octave (points 2-3, 4-7, 8-15 ...) is its own mirror in reverse.
 //   s = 1   the row modulo y^n + 1, if the number of rows is even. The whole row is its own mirror in reverse.
 //
-// The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point is usually in another lane, and in general the kernel first
+// The points of a row fill lane 0 of its vectors, then lane 1, and so on. So a mirror point can be in another lane, and the kernel usually first
 // copies the mirror points into a spare row, in the order of the points. This is not needed if each lane holds a separate residue.
 //
 // In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror points; p2 and m2 are the same for the multiplier.

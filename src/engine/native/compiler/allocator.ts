@@ -3,7 +3,7 @@
 //
 // When registers run out, it spills the value whose next use is furthest away (L. A. Belady 1966): if a, b and c are read again after 2, 9 and 5 steps,
 // b loses its register. It prefers values that are still in memory, because these need no store. Where possible, it delays a load until the value is
-// used, and lets an instruction read its last operand from memory where that saves a register.
+// used. To save a register, an instruction may also read its last operand from memory.
 import type { Operation } from "../../kernel/description.ts";
 import type { Assembler, Memory } from "./assembler.ts";
 import { BlockUses, type FunctionUsage, locationOf, type MemoryLocation, readsOf, type Step } from "./block.ts";

@@ -21,7 +21,7 @@ export interface Target {
 export interface FunctionOptions {
 	/** How many of the vectors that several blocks share keep a register throughout the function. */
 	readonly pinned: number;
-	/** The size of the stack frame. It is known only after a trial compilation with the same `pinned`, for which it is 0. */
+	/** The size of the stack frame. To find it out, compile the function with the same `pinned` and a size of 0 first. */
 	readonly frameBytes: number;
 }
 
@@ -39,7 +39,7 @@ const MAX_TEMPORARIES = 16;
 /** Registers for variables: all but the stack pointer, the pointer to the globals, and the scratch registers. */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
 /**
- * An expression is computed in rax; a shift or a division also uses rcx and rdx. Variables that are in memory are also loaded into these registers
+ * An expression is computed in rax; a shift may also use rcx, a division rcx and rdx. Variables that are in memory are also loaded into these registers
  * to form an address. One address needs only rax and rcx, so the statement "storeNumber" can keep its value in rdx.
  */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
