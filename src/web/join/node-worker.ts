@@ -86,14 +86,14 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 	const tester = new Tester(storage, updateStatus);
 	const isCheckable = (exponent: number): boolean => tester.estimateSeconds(exponent) <= MAX_CHECK_SECONDS;
 	const test = async (exponent: number): Promise<void> => {
-		const outcome = await tester.test(exponent);
-		if (outcome !== null) feed({ type: "tested", exponent, outcome });
+		const outcome = await tester.test(exponent, "search");
+		feed(outcome === null ? { type: "test-failed", exponent } : { type: "tested", exponent, outcome });
 	};
 	/** Verifies a peer's claim. The outcome of a test in the other worker is passed on, since it also counts as a result of this node. */
 	const check = async (exponent: number): Promise<void> => {
 		if (exponent < MIN_ENGINE_EXPONENT)
 			return feedLater({ type: "verdict", exponent, verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null });
-		const outcome = isCheckable(exponent) ? await tester.test(exponent) : null;
+		const outcome = isCheckable(exponent) ? await tester.test(exponent, "claim") : null;
 		if (outcome === null) feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome });
 		else feedLater({ type: "verdict", exponent, verdict: outcome.res64 === PRIME_RESIDUE ? "prime" : "composite", outcome });
 	};

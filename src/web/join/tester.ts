@@ -1,7 +1,7 @@
 // Runs the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and estimates how long tests take on this device.
 // The state of an unfinished test is saved, so that the next visit can resume it.
 import type { FromEngine } from "../../engine/browser-messages.ts";
-import { engine, feedLater, sendToEngine } from "./runtime.ts";
+import { engine, sendToEngine } from "./runtime.ts";
 import type { BrowserStorage } from "./storage.ts";
 
 export interface TestStatus {
@@ -12,6 +12,13 @@ export interface TestStatus {
 }
 
 type Outcome = { readonly kind: "LL"; readonly res64: string; readonly shift: number };
+/** Who needs a test: the node's own search, or the check of a prime that a peer has announced. */
+type Purpose = "search" | "claim";
+
+interface Run {
+	readonly waiting: Map<Purpose, (outcome: Outcome | null) => void>;
+	done: number;
+}
 
 /** A test of p takes about factor * p^TIME_POWER seconds. */
 const TIME_POWER = 2.1;
@@ -27,7 +34,7 @@ export class Tester {
 	readonly durations = new Map<number, number>();
 	readonly #storage: BrowserStorage;
 	readonly #onStatus: (changes: Partial<TestStatus>) => void;
-	readonly #running = new Map<number, { readonly resolve: (outcome: Outcome | null) => void; done: number }>();
+	readonly #running = new Map<number, Run>();
 	#testCount = 0;
 	#timeFactor = INITIAL_TIME_FACTOR;
 	#idleTimer: ReturnType<typeof setTimeout> | undefined;
@@ -38,18 +45,18 @@ export class Tester {
 		engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => this.#handleMessage(data));
 	}
 
-	/** If the test fails, reports that to the node and resolves with null. The promise of a cancelled test never settles. */
-	async test(exponent: number): Promise<Outcome | null> {
-		const { promise, resolve } = Promise.withResolvers<Outcome | null>();
-		this.#running.set(exponent, { resolve, done: 0 });
-		const saved = await this.#storage.get<{ readonly exponent: number; readonly state: unknown }>("test");
-		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved.state : null });
-		clearTimeout(this.#idleTimer);
-		this.#onStatus({ testing: { exponent, done: 0, secondsToGo: 0 } });
-		return promise;
+	/** Resolves with null if the test fails, and never if it is cancelled. If the exponent is being tested for the other purpose, both share that run. */
+	test(exponent: number, purpose: Purpose): Promise<Outcome | null> {
+		const run = this.#running.get(exponent) ?? { waiting: new Map(), done: 0 };
+		if (!this.#running.has(exponent)) void this.#start(exponent, run);
+		return new Promise((resolve) => run.waiting.set(purpose, resolve));
 	}
 
+	/** Cancels the search's test. The run continues if a claim is waiting for it. */
 	cancel(exponent: number): void {
+		const waiting = this.#running.get(exponent)?.waiting;
+		waiting?.delete("search");
+		if (waiting?.size !== 0) return;
 		this.#running.delete(exponent);
 		sendToEngine({ type: "cancel", exponent });
 	}
@@ -62,26 +69,32 @@ export class Tester {
 		return this.#timeFactor * exponent ** TIME_POWER;
 	}
 
+	async #start(exponent: number, run: Run): Promise<void> {
+		this.#running.set(exponent, run);
+		const saved = await this.#storage.get<{ readonly exponent: number; readonly state: unknown }>("test");
+		if (this.#running.get(exponent) !== run) return;
+		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved.state : null });
+		clearTimeout(this.#idleTimer);
+		this.#onStatus({ testing: { exponent, done: 0, secondsToGo: 0 } });
+	}
+
 	#handleMessage(message: FromEngine): void {
 		const { exponent } = message;
-		const test = this.#running.get(exponent);
-		if (test === undefined) return;
+		const run = this.#running.get(exponent);
+		if (run === undefined) return;
 		if (message.type === "state") return void this.#storage.set("test", { exponent, state: message.state });
 		clearTimeout(this.#idleTimer);
 		if (message.type === "progress") {
-			test.done = message.done;
+			run.done = message.done;
 			return this.#onStatus({ testing: message });
 		}
 		this.#running.delete(exponent);
 		this.#idleTimer = setTimeout(() => this.#onStatus({ testing: null }), IDLE_DELAY_MS);
-		if (message.type === "failed") {
-			feedLater({ type: "test-failed", exponent });
-			return test.resolve(null);
-		}
+		if (message.type === "failed") return run.waiting.forEach((resolve) => resolve(null));
 		this.durations.set(exponent, message.seconds);
 		if (exponent > MIN_MEASURED_EXPONENT) this.#timeFactor = message.seconds / exponent ** TIME_POWER;
 		this.#onStatus({ testCount: ++this.#testCount });
-		test.resolve({ kind: "LL", res64: message.res64, shift: message.shift });
+		for (const resolve of run.waiting.values()) resolve({ kind: "LL", res64: message.res64, shift: message.shift });
 	}
 }
 

@@ -1,0 +1,94 @@
+// How a visitor's node shares the engine's worker between its search and its checks of claims. The node's core and the engine are stand-ins.
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts";
+import type { DriverDependencies } from "../../src/node/driver.ts";
+import type { Input } from "../../src/node/events.ts";
+
+const exponent = 4_423;
+const outcome = { kind: "LL", res64: "0".repeat(16), shift: 0 };
+const TESTED = { type: "tested", exponent, outcome };
+const VERDICT = { type: "verdict", exponent, verdict: "prime", outcome };
+
+let engine: EventTarget;
+let handlers: NonNullable<DriverDependencies["engine"]>;
+let toEngine: ToEngine[];
+let toNode: Input[];
+
+beforeEach(async () => {
+	const page = new EventTarget();
+	const started = Promise.withResolvers<DriverDependencies>();
+	engine = new EventTarget();
+	[toEngine, toNode] = [[], []];
+	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
+	vi.stubGlobal("postMessage", () => {});
+	vi.resetModules();
+	vi.doMock("../../src/web/join/runtime.ts", () => ({
+		engine,
+		clock: {},
+		UNUSED_LINK_HANDLERS: {},
+		sendToEngine: (message: ToEngine) => toEngine.push(message),
+		feed: (input: Input) => toNode.push(input),
+		feedLater: (input: Input) => setTimeout(() => toNode.push(input)),
+		startBrowserNode: (_options: unknown, dependencies: DriverDependencies) => {
+			started.resolve(dependencies);
+			return { node: { links: new Map() } };
+		},
+	}));
+	// A static import would run before the stand-ins exist.
+	await vi.importActual("../../src/web/join/node-worker.ts");
+	vi.useFakeTimers();
+	page.dispatchEvent(new MessageEvent("message", { data: { type: "join", options: { network: {}, peers: [], benchmarkExponent: 3 } } }));
+	handlers = (await started.promise).engine!;
+	toEngine = [];
+});
+
+afterEach(() => {
+	vi.useRealTimers();
+	vi.unstubAllGlobals();
+	vi.doUnmock("../../src/web/join/runtime.ts");
+	vi.resetModules();
+});
+
+async function perform(...types: readonly ("test" | "check" | "cancel")[]): Promise<void> {
+	for (const type of types) handlers[type]({ type, exponent } as never);
+	await vi.advanceTimersByTimeAsync(1);
+}
+
+async function answer(data: FromEngine = { type: "tested", exponent, prime: true, res64: outcome.res64, shift: 0, seconds: 1 }) {
+	engine.dispatchEvent(new MessageEvent("message", { data }));
+	await vi.advanceTimersByTimeAsync(1);
+}
+
+test.for([
+	["test", "check"],
+	["check", "test"],
+] as const)("a %s and a later %s of one exponent both get the result of one run", async ([first, second]) => {
+	await perform(first);
+	await perform(second);
+	await answer();
+	expect(toNode).toEqual([TESTED, VERDICT]);
+	expect(toEngine).toEqual([{ type: "test", exponent, resume: null }]);
+});
+
+test("a claim gets its verdict although the search has cancelled its own test of that exponent", async () => {
+	await perform("test");
+	await perform("check");
+	await perform("cancel");
+	await answer();
+	expect(toNode).toEqual([VERDICT]);
+	expect(toEngine).toEqual([{ type: "test", exponent, resume: null }]);
+});
+
+test("if a shared run fails, the search is told and the claim is looked up", async () => {
+	await perform("test", "check");
+	await answer({ type: "failed", exponent, reason: "out of memory" });
+	expect(toNode).toEqual([
+		{ type: "test-failed", exponent },
+		{ type: "verdict", exponent, verdict: "known", outcome: null },
+	]);
+});
+
+test("a test that is cancelled while its saved state is being read does not start", async () => {
+	await perform("test", "cancel");
+	expect(toEngine).toEqual([{ type: "cancel", exponent }]);
+});
