@@ -135,4 +135,20 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await visit();
 		expect(await idOf("Cleo")).toBe(id);
 	});
+
+	test("a second tab takes the node over from the first, which can take it back", async () => {
+		const { page: first } = await open("Finn");
+		const id = await idOf("Finn");
+		const second = await first.context().newPage();
+		await second.goto(`http://127.0.0.1:${visitors}/?name=Gus`);
+		await first.getByRole("heading", { name: "Your node has moved to another tab" }).waitFor();
+		await until("the first tab has left", async () =>
+			(await Promise.all(ports.map(stateOf))).every(({ links }) => links.every(({ name }) => name !== "Finn")),
+		);
+		expect(await idOf("Gus")).toBe(id);
+		expect(await accessibilityViolations(first)).toEqual([]);
+		await first.getByRole("button", { name: "Continue here" }).click();
+		await second.getByRole("heading", { name: "Your node has moved to another tab" }).waitFor();
+		expect(await idOf("Finn")).toBe(id);
+	});
 });

@@ -35,6 +35,7 @@ export class BrowserNode {
 		this.#network = network;
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<NodeStatus>) => {
 			this.status = data;
+			if (data.hasMoved) this.#worker.terminate();
 			this.onChange();
 		});
 		this.#worker.addEventListener("error", ({ message }) => reportError(new Error(message)));

@@ -47,6 +47,8 @@ export interface NodeStatus extends TestStatus {
 	/** The primes that the node has accepted. `seconds` is the duration of its test; null unless the other worker tested it during this visit. */
 	readonly primes: readonly { readonly exponent: number; readonly isOwnFind: boolean; readonly seconds: number | null }[];
 	readonly broadcast: PassingBroadcast | null;
+	/** Set once another tab has taken the node over (see storage.ts). The page then ends this worker. */
+	readonly hasMoved?: true;
 }
 
 /** Claims for smaller exponents are tested in this thread: that takes only a few milliseconds, and the other worker may be busy with a long test. */
@@ -57,6 +59,7 @@ const MAX_CHECK_SECONDS = 20;
 const PRIME_RESIDUE = "0".repeat(16);
 const DIAL_TIMEOUT_MS = 10_000;
 const PEER_POLL_INTERVAL_MS = 500;
+const TAKEOVER_POLL_INTERVAL_MS = 500;
 
 let status: NodeStatus = { id: null, peers: [], testing: null, testCount: 0, benchmarkSeconds: null, primes: [], broadcast: null };
 const broadcasts = new BroadcastTracker();
@@ -74,6 +77,7 @@ function updateStatus(changes: Partial<NodeStatus>): void {
 
 async function join({ url, name, network, peers, kernel, benchmarkExponent }: JoinOptions): Promise<void> {
 	const storage = await BrowserStorage.open();
+	setInterval(() => void storage.isTakenOver().then((hasMoved) => hasMoved && updateStatus({ hasMoved })), TAKEOVER_POLL_INTERVAL_MS);
 	const seed = (await storage.get<Uint8Array>("seed")) ?? newSeed();
 	await storage.set("seed", seed);
 	const { publicKey, sign } = identityOf(seed);
@@ -124,7 +128,11 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			connections: createConnections(url, name, id),
 			storage: {
 				write: (records, _isDurable, onWritten) => void storage.store(records).then(() => onWritten(null), onWritten),
-				"read-batches": (request) => feed({ type: "batches-read", id: request.id, ...storage.readBatches(request.wants) }),
+				"read-batches": (request) => {
+					const read = storage.readBatches(request.wants);
+					// After a takeover, memory may hold a batch whose write was refused. No peer must get it.
+					void storage.isTakenOver().then((hasMoved) => hasMoved || feed({ type: "batches-read", id: request.id, ...read }));
+				},
 			},
 			engine: {
 				test: ({ exponent }) => void test(exponent),

@@ -22,6 +22,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const url = new URL(".", location.href).href;
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
+	if (node.status.hasMoved) return <Moved />;
 	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
 	const [title, caption] = broadcast !== null && isRecent ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
@@ -45,6 +46,18 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 					</p>
 				</Invitation>
 			</div>
+		</main>
+	);
+}
+
+function Moved() {
+	return (
+		<main class="welcome">
+			<h1>Your node has moved to another tab</h1>
+			<p class="caption">It can run in only one tab of this browser at a time.</p>
+			<button class="main" onClick={() => location.reload()}>
+				Continue here
+			</button>
 		</main>
 	);
 }

@@ -3,6 +3,10 @@
 // to IndexedDB for the next visit. Without IndexedDB, as in some private windows, each visit starts empty.
 //
 // IndexedDB has two object stores. "pages" holds the batches by [key, seq]; stored data calls a batch a page. "values" holds everything else by name.
+//
+// All tabs of the page share the database, and so the key. If two of them published batches, the journal would fork and the key would be rejected. So only
+// the tab that opened the database last can write: it stores a random token as "owner", and each write checks that token in its own transaction. Web Locks
+// cannot be used instead, because browsers do not offer them over plain HTTP, except on localhost.
 import type { Records as StateChange } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
@@ -29,21 +33,32 @@ interface StoredBatch {
 
 export class BrowserStorage {
 	#database: IDBDatabase | null = null;
+	readonly #token = String(crypto.getRandomValues(new Uint32Array(4)));
 	/** The batches of each journal, by key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
 	/** The changes that are already in memory, each with the batches that it added. */
 	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
 	#notes: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [], unwritten: [] };
 
+	/** Takes the database over from any other tab. */
 	static async open(): Promise<BrowserStorage> {
 		const storage = new BrowserStorage();
 		storage.#database = await openDatabase().catch(() => null);
 		if (storage.#database === null) return storage;
+		// This must come first, so that the previous owner cannot add anything to what is read below.
+		const takeover = storage.#database.transaction("values", "readwrite");
+		takeover.objectStore("values").put(storage.#token, "owner");
+		await committed(takeover);
 		// IndexedDB returns the batches sorted by [key, seq], as #append() needs them.
 		const batches: StoredBatch[] = await resultOf(storage.#database.transaction("pages").objectStore("pages").getAll());
 		for (const { page, hash } of batches) storage.#append({ batch: page, hash });
 		storage.#notes = { ...storage.#notes, ...(await storage.get<Partial<Notes>>("notes")) };
 		return storage;
+	}
+
+	/** Whether another tab has opened the database since this one did. Resolves after all earlier writes have ended. */
+	async isTakenOver(): Promise<boolean> {
+		return this.#database !== null && (await this.get<string>("owner")) !== this.#token;
 	}
 
 	async get<Value>(name: string): Promise<Value | undefined> {
@@ -56,7 +71,7 @@ export class BrowserStorage {
 		if (this.#database === null) return;
 		const transaction = this.#database.transaction("values", "readwrite");
 		transaction.objectStore("values").put(value, name);
-		await committed(transaction);
+		await this.#commitIfOwner(transaction);
 	}
 
 	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */
@@ -94,7 +109,7 @@ export class BrowserStorage {
 		for (const key of change.dropKeys ?? []) batchStore.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
 		for (const { batch, hash } of added) batchStore.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
 		transaction.objectStore("values").put(this.#notes, "notes");
-		await committed(transaction);
+		await this.#commitIfOwner(transaction);
 	}
 
 	/** Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are not stored here are skipped. */
@@ -111,6 +126,13 @@ export class BrowserStorage {
 				bytes += byteLength(batchText(batch));
 			}
 		return { batches, bytes, remaining: [] };
+	}
+
+	/** If another tab has taken the database over, undoes the transaction's writes and rejects. */
+	#commitIfOwner(transaction: IDBTransaction): Promise<void> {
+		const owner = transaction.objectStore("values").get("owner");
+		owner.addEventListener("success", () => owner.result === this.#token || transaction.abort());
+		return committed(transaction);
 	}
 
 	/** Returns the batches that were added. */
