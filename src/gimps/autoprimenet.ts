@@ -86,7 +86,7 @@ export class AutoPrimeNet {
 		this.#background = keepRunning();
 	}
 
-	/** Sends all results and fetches work, once. Returns false if all attempts fail, as with a busy server. Rejects with EngineError if the options are wrong. */
+	/** Sends all results and fetches work, once. Returns whether that succeeded. Rejects with EngineError if the options are wrong. */
 	async exchange(): Promise<boolean> {
 		this.#stopped = new AbortController();
 		const { signal } = this.#stopped;
@@ -94,7 +94,8 @@ export class AutoPrimeNet {
 		for (;;) {
 			this.#needsRetry = false;
 			const code = await this.run(0, "--timeout", "0");
-			if (signal.aborted || (code === 0 && !this.#needsRetry)) return true;
+			if (code === 0 && !this.#needsRetry) return true;
+			if (signal.aborted) return false;
 			if (code === EXIT_ONLY_REGISTERED) continue;
 			if (code === EXIT_WRONG_USAGE) throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
 			if (delays.length === 0) return false;
