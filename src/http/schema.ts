@@ -1,5 +1,5 @@
 // Lenient parsing of JSON from other programs, with an example object as the schema. The example gives the TypeScript type, and the default for each
-// field that is missing or has the wrong type. Unknown fields are dropped, and no input makes it throw:
+// field that is missing, an empty text, or of the wrong type. Unknown fields are dropped, and no input makes it throw:
 //   parseLike({ name: "?", ports: [0], parent: NUMBER }, { name: 7, ports: [80, 443], x: 1 })   gives   { name: "?", ports: [80, 443], parent: null }
 // The default of a list is the empty list. Very long lists and texts are cut. The functions at the end read single values in the same lenient way.
 
@@ -11,7 +11,7 @@ const MAX_TEXT_LENGTH = 4_096;
 
 const NULLABLE = Symbol("nullable");
 
-/** A value like the given example, or null if the field is missing or has another type. */
+/** For an example that is a number, a text or an object: a value like it, or null if the field is missing or has another type. */
 export function nullable<Example>(example: Example): Example | null {
 	return { [NULLABLE]: example } as Example;
 }

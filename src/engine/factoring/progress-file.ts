@@ -1,5 +1,5 @@
 // Records how far the search for factors of 2^p - 1 has got, in a file such as M1000003-factoring.json. The file is one line of JSON that ends with a
-// checksum. A file that was changed is rejected, because it could make the search skip candidates that were never tried.
+// checksum. A file with a wrong checksum is rejected, because it could make the search skip candidates that were never tried.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -53,7 +53,7 @@ function encode(content: Content): string {
 	return `${body},"sum":"${hash("sha256", body)}"}\n`;
 }
 
-/** Returns undefined if this is not the file that was written for this exponent. */
+/** Returns undefined if the text is damaged, or belongs to another exponent. */
 function decode(text: string, exponent: number): FactoringProgress | undefined {
 	const { sum, ...content }: Content & { readonly sum?: string } = Object(attempt(() => JSON.parse(text), undefined));
 	const isIntact = sum === undefined ? isValidOldFile(content) : encode(content) === text;

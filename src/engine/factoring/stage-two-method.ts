@@ -1,6 +1,6 @@
-// The base class of the two methods for the second stage of P-1 factoring (stage-two.ts explains the stage). Both multiply the squarer's current
-// value x by terms made from powers of h, the result of the first stage. They hold those powers in the squarer's "slots", its numbered storage cells.
-//
+// The base class of the two methods for the second stage of P-1 factoring (stage-two-pairs.ts and stage-two-polynomials.ts). Each prime of the stage is
+// a multiple of a step size (a "giant step") plus or minus a small offset (a "baby step"). Both methods multiply the squarer's current value x by terms
+// made from these powers of h, the result of the first stage. They hold the powers in the squarer's "slots", its numbered storage cells.
 // The work takes long, so it is written as generators: each one yields after every small piece, with that piece's cost in squarings.
 import type { Product, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, convolutionCost, COST, type StageTwoPlan } from "./stage-two-plan.ts";
