@@ -78,9 +78,10 @@ describe("a node", () => {
 		// The node is first stopped before it has any result.
 		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
 		const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
-		// A pause of ten seconds after each prime of the range would take three minutes, which is longer than logged() waits.
-		await node.logged("range settled");
 		expect(await node.ended).toEqual({ code: 0, signal: null });
+		// With the default pause all finds would be ten seconds apart. The shortest gap is checked, because a busy machine may stretch the others.
+		const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
+		expect(Math.min(...foundAt.slice(1).map((time, index) => time - foundAt[index]!))).toBeLessThan(5_000);
 		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
 	});
 
