@@ -1,5 +1,6 @@
 // Recognizes errors of the file system, and explains the common ones to the user in one line: what is wrong, and what to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
+import { constants } from "node:os";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
 
@@ -21,13 +22,19 @@ export async function explainIfRefused(action: Promise<void> | undefined): Promi
 
 /** Whether the disk is full, or the user's quota is used up. */
 export function isDiskFull(error: unknown): boolean {
-	return isSystemError(error) && (error.code === "ENOSPC" || error.code === "EDQUOT");
+	return isSystemError(error) && ["ENOSPC", "EDQUOT"].includes(codeOf(error) ?? "");
+}
+
+/** Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this number. */
+function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
+	return errno === -constants.errno.EDQUOT ? "EDQUOT" : code;
 }
 
 /** Returns one line that names the path or the parent at fault, if known. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
-	const { code, message } = error as NodeJS.ErrnoException;
+	const { message } = error as Error;
 	if (path === undefined) return message;
+	const code = codeOf(error as Error);
 	return obstacleAt(path, isFolder) ?? explainCode(code, path, isFolder) ?? (message.includes(path) ? message : `${path}: ${message}`);
 }
 
