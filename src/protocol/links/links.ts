@@ -202,7 +202,7 @@ export class Links extends Map<number, PeerLink> {
 		if (!isIdTaken) this.#sendIdentity(link, keyProof.takeProof());
 		if (link.peer !== null) {
 			this.#duplicates.onKeyProved(link);
-			this.#keys.peerKeys.set(link.peer, key);
+			if (!isIdTaken) this.#keys.peerKeys.set(link.peer, key);
 		} else if (isIdTaken) this.close(now, link, "its id is taken");
 		else this.#bind(now, link, id);
 	}
