@@ -2,8 +2,8 @@
 // The contract, which driver.ts implements: hand over one input at a time, perform its outputs in order, then set the timer for core.timerAt(). An output that
 // takes time, such as a test, is answered by a later input.
 //
-// The core consists of the protocol and the search, and each defines the fields of its own inputs and outputs. This file lists by name those that leave the
-// core. For example, Only<NodeInput, "closed"> is the member of the union NodeInput whose `type` is "closed".
+// The core consists of the protocol and the search, and each defines the fields of its own inputs and outputs. This file lists by name those that enter or
+// leave the core. For example, Only<NodeInput, "closed"> is the member of the union NodeInput whose `type` is "closed".
 import type { NodeInput, NodeOutput, RestoredNode } from "../protocol/events.ts";
 import type { RestoredSearch, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
 

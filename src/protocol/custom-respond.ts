@@ -36,7 +36,7 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 	base.noteLargest(message);
 }
 
-/** The action "hear": marks the forwarder or the originator as alive. Skips this node, and an indirect originator that may be forged or finds no room. */
+/** The action "hear": marks the forwarder as alive, or adds the originator of a PRIME as a peer if the base protocol would. */
 function markSeen(peer: number, message: Message, { id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies): void {
 	if (peer === id) return;
 	const isOriginator = message.msg_type === "PRIME" && peer === message.msg_originator;

@@ -36,7 +36,7 @@ export interface RendezvousOptions {
 	readonly onAccepted: (stream: SecretStream, isRelayed: boolean) => void;
 }
 
-/** hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below by default, and may be started on this machine later. */
+/** hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below it by default, and may be started here later. */
 const FIRST_PORT = 49_741;
 
 export class Rendezvous {

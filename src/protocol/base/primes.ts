@@ -42,7 +42,7 @@ export class Primes {
 		this.#emit({ type: "stop-search" });
 	}
 
-	/** Goes back to 2 as the largest prime. Verified exponents stay verified, so they need not be tested again. */
+	/** Goes back to 2 as the largest prime. Verified exponents stay verified, so a claim for one of them needs no new test. */
 	reset(): void {
 		this.#credits.clear();
 		this.largest = { exponent: 2, finder: this.#ownId, message: null };

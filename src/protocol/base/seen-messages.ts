@@ -1,4 +1,4 @@
-// Recognises duplicates: gossip brings most messages to a node several times, and it must answer and forward each of them only once.
+// Recognises duplicates: gossip can bring the same message to a node several times, and the node must answer or forward it only once.
 // A message is identified by its originator and its msg_id.
 import type { Originator } from "./events.ts";
 import { MAX_ORIGINATORS, MAX_SEEN_PER_ORIGINATOR } from "./limits.ts";

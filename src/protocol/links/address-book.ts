@@ -94,7 +94,7 @@ export class AddressBook {
 		return this.dht.onLinked(now, address);
 	}
 
-	/** The TCP addresses worth storing for a restart: those that answered, except host names from internet peers, which may soon point elsewhere. */
+	/** The TCP addresses to store for a restart: those that answered in this run, except host names from internet peers, which may soon point elsewhere. */
 	addressesToStore(): { readonly address: string; readonly id: number }[] {
 		return [...this.tcp.entries.values()]
 			.filter(({ hasAnswered }) => hasAnswered)
