@@ -19,7 +19,7 @@ export default function respond(state: State, message: Message): Action[] {
 	// PRIME: if the exponent is larger than the largest one known, it becomes the largest. Which node found it?
 	// { do: "believe", exponent: ..., sender: ... }
 
-	// PRIME: the originator becomes a peer: record that it is alive, too. This is the only way to learn of new peers.
+	// PRIME: the originator becomes a peer: record that it is alive, too. This is how a node learns of peers beyond its neighbours.
 
 	// PRIME: if the ttl is above 0, forward the message with ttl - 1. Change only one other field. Send it neither to the peer from which it came nor
 	// to its originator.
