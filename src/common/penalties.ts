@@ -19,7 +19,7 @@ export const HOST_PENALTIES = {
 	"relayed-false-claim": 0, // The peer only forwarded the claim, and need not test it.
 } as const;
 
-/** The violations of a key: false statements that it signed. The key is never trusted again. The peer that forwarded the statement is not penalised. */
+/** The violations of a key: false statements that it signed. The key is rejected. The peer that forwarded the statement is not penalised. */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.
 	| "false-residue" // The result of a test contradicts a factor, or a result that this node has confirmed itself.

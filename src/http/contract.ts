@@ -7,8 +7,8 @@
 import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "./schema.ts";
 
 /**
- * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not trusted yet. "wrong": never again, because
- * of a false result. "forked": never again, because the key signed two different versions of its journal (its append-only log of results).
+ * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not trusted yet. "wrong": rejected because
+ * of a false result. "forked": rejected because the key signed two different versions of its journal (its append-only log of results).
  */
 export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
 
