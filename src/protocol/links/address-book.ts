@@ -94,10 +94,15 @@ export class AddressBook {
 		return this.dht.onLinked(now, address);
 	}
 
-	/** The TCP addresses to store for a restart: those that answered in this run, except host names from internet peers, which may soon point elsewhere. */
+	/**
+	 * The TCP addresses to store for a restart: those that answered in this run, or in an earlier one if none did, as without a network. Host names from
+	 * internet peers are left out, because they may soon point elsewhere.
+	 */
 	addressesToStore(): { readonly address: string; readonly id: number }[] {
-		return [...this.tcp.entries.values()]
-			.filter(({ hasAnswered }) => hasAnswered)
+		const entries = [...this.tcp.entries.values()];
+		const isOnline = entries.some(({ hasAnswered }) => hasAnswered);
+		return entries
+			.filter(({ hasAnswered, hasEverAnswered }) => (isOnline ? hasAnswered : hasEverAnswered))
 			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))
 			.map(({ address, id }) => ({ address, id: id! }));
 	}

@@ -32,6 +32,13 @@ function failUntil(book: AddressBook, address: string, from: number, until: numb
 }
 
 describe("the address book", () => {
+	it("keeps the addresses of an earlier run while no node answers, so that a start without a network does not lose them", () => {
+		const book = createBook();
+		book.tcp.addRestored(0, "a:1", 7);
+		failUntil(book, "a:1", 0, 60 * MINUTE_MS);
+		expect(book.addressesToStore()).toEqual([{ address: "a:1", id: 7 }]);
+	});
+
 	it("dials a configured address forever, at least every 30 s", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
