@@ -97,11 +97,15 @@ export class Core {
 	#toSearch(now: number, input: SharedInput | SoloInput): void {
 		for (const output of this.shared?.handle(now, input) ?? this.alone?.handle(input) ?? [])
 			switch (output.type) {
-				case "found":
+				case "found": {
 					// As in the base protocol, a prime is announced at once, and the node normally pauses before it searches again.
-					this.#toNode(now, { ...output, isOutOfOrder: this.shared !== null && output.exponent >= MIN_SHARED_EXPONENT });
+					const isOutOfOrder = this.shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
+					this.#toNode(now, { ...output, isOutOfOrder });
 					if (!this.node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+					// A shared search pauses by itself after a small prime, and resumes here if the find was outdated.
+					else if (this.shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
 					break;
+				}
 				case "confirmed":
 				case "search-ended":
 				case "bad-signature":

@@ -26,6 +26,8 @@ export interface SharedNetworkOptions {
 	readonly doubleCheck?: number;
 	/** Whether all nodes trust each other from the start, as in an established network; default: none does. */
 	readonly startsTrusted?: boolean;
+	/** The interval of the generate routine; default: 0, so that nodes do not pause after a find. */
+	readonly generateEveryMs?: number;
 	/** Whether a node makes proofs, by its index and the time of a test there; default: none does. */
 	readonly isProving?: (index: number, secondsPerTest: number) => boolean;
 }
@@ -56,7 +58,7 @@ export class SharedNetwork {
 				to,
 				secondsPerTest: () => seconds,
 				search: "shared",
-				generateEveryMs: 0,
+				generateEveryMs: options.generateEveryMs ?? 0,
 				checksInvariants,
 				isProving: isProving(index, seconds),
 				...(options.links === undefined ? {} : { links: options.links }),

@@ -22,6 +22,17 @@ function simulate(options: SharedNetworkOptions, scenario: (network: SharedNetwo
 	}
 }
 
+it.each([10_000, 0])("a single node announces each of the small primes in turn, with a generate interval of %i ms", (generateEveryMs) => {
+	const network = new SharedNetwork({ seed: 1, nodes: 1, from: 2, to: 130, secondsPerTest: 0.001, generateEveryMs });
+	const found: number[] = [];
+	network.daemons[0]!.onOutput = (output) => {
+		if (output.type === "event" && output.event === "prime-found") found.push(output.facts.exponent);
+	};
+	network.start();
+	network.run(12 * generateEveryMs + 500);
+	expect(found).toEqual([3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127]);
+});
+
 describe("nodes that search together", () => {
 	it("finish a range nearly n times as fast as one node, with the same results, and find every prime", () => {
 		for (const seed of seeds) {

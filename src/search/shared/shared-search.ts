@@ -305,7 +305,11 @@ export class SharedSearch {
 
 	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
 	#feedSmallSearch(input: SoloInput): void {
-		for (const output of this.small.handle(input)) if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
+		for (const output of this.small.handle(input)) {
+			// The protocol would ignore a further find during its pause, so the search waits for the next input "search".
+			if (output.type === "found") this.#mode = "paused";
+			if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
+		}
 	}
 
 	// Results
