@@ -51,7 +51,7 @@ const FIRST_EPHEMERAL_PORT = 40_000;
 
 export class Connections {
 	protected readonly clock: Clock;
-	protected readonly chance: SeededRandom;
+	protected readonly random: SeededRandom;
 	/** By link number: the id by which a node knows one of its connections. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
@@ -62,9 +62,9 @@ export class Connections {
 	readonly loopback: boolean;
 	#nextLink = 1;
 
-	constructor(clock: Clock, chance: SeededRandom, loopback: boolean) {
+	constructor(clock: Clock, random: SeededRandom, loopback: boolean) {
 		this.clock = clock;
-		this.chance = chance;
+		this.random = random;
 		this.loopback = loopback;
 	}
 
@@ -80,7 +80,7 @@ export class Connections {
 		const { incarnation } = from;
 		const [host = "", port] = address.split(":");
 		const to = this.hostAt(Number(port));
-		const delayMs = this.chance.between(0.1, this.maxDelayMs);
+		const delayMs = this.random.between(0.1, this.maxDelayMs);
 		const notifyDialler = (afterMs: number, callback: () => void): void =>
 			this.clock.after(afterMs, () => {
 				if (from.isUp && from.incarnation === incarnation) callback();
@@ -122,7 +122,7 @@ export class Connections {
 		if (end?.open !== true) return;
 		this.shut(end);
 		this.#transmit(end.other, "end");
-		this.#reportClosed(end, this.chance.between(0, 5), reason);
+		this.#reportClosed(end, this.random.between(0, 5), reason);
 	}
 
 	#reportClosed(end: End, afterMs: number, reason: string): void {
@@ -138,7 +138,7 @@ export class Connections {
 	}
 
 	#transmit(to: End, received: Received | "end"): void {
-		const at = this.clock.now + to.delayMs * this.chance.between(0.5, 1.5);
+		const at = this.clock.now + to.delayMs * this.random.between(0.5, 1.5);
 		to.incoming.push({ at: Math.max(at, to.incoming.at(-1)?.at ?? 0), received });
 		this.#scheduleDelivery(to);
 	}

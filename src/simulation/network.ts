@@ -44,18 +44,18 @@ interface ObservedMessage {
 
 export class Simulation {
 	readonly clock = new Clock();
-	readonly chance: SeededRandom;
+	readonly random: SeededRandom;
 	readonly connections: Connections;
 	readonly nodes: readonly SimulatedNode[];
 
 	constructor({ peers, firstPort, maxDelayMs, seed, onMessage, respond }: SimulationOptions) {
-		this.chance = new SeededRandom(seed);
-		this.connections = new Connections(this.clock, this.chance, /* loopback */ true);
+		this.random = new SeededRandom(seed);
+		this.connections = new Connections(this.clock, this.random, /* loopback */ true);
 		this.connections.maxDelayMs = maxDelayMs;
 		this.nodes = peers.map((configured, index) => {
 			const addresses = configured.map((peer) => `127.0.0.1:${firstPort + peer}`);
 			const options = { id: firstPort + index, peers: addresses, links: configured.length, primeTtl: SIMULATED_TTL, firstMessageId: 1 };
-			return new SimulatedNode(options, { clock: this.clock, chance: this.chance, connections: this.connections, onMessage, respond });
+			return new SimulatedNode(options, { clock: this.clock, random: this.random, connections: this.connections, onMessage, respond });
 		});
 		for (const node of this.nodes) node.start();
 	}
@@ -66,7 +66,7 @@ export class Simulation {
 }
 
 interface SimulatedNodeDependencies
-	extends Pick<Simulation, "clock" | "chance" | "connections">, Pick<SimulationOptions, "onMessage" | "respond"> {}
+	extends Pick<Simulation, "clock" | "random" | "connections">, Pick<SimulationOptions, "onMessage" | "respond"> {}
 
 export class SimulatedNode implements Host {
 	readonly port: number;
@@ -78,7 +78,7 @@ export class SimulatedNode implements Host {
 
 	constructor(
 		options: Pick<NodeOptions, "id" | "peers" | "links" | "primeTtl" | "firstMessageId">,
-		{ clock, chance, connections, onMessage, respond }: SimulatedNodeDependencies,
+		{ clock, random, connections, onMessage, respond }: SimulatedNodeDependencies,
 	) {
 		const port = options.id;
 		this.port = port;
@@ -88,7 +88,7 @@ export class SimulatedNode implements Host {
 		this.#node = new Node(
 			{ key: null, advertise: null, timing: TIMING, searches: false, ...options },
 			{
-				random: chance.next,
+				random: random.next,
 				refutes: failsQuickCheck,
 				secondsPerCheck: () => 1,
 				challenge: () => "",

@@ -8,14 +8,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CLI } from "../end-to-end/daemon-process.ts";
-import { diskObstacle, SmallDisk } from "../end-to-end/small-disk.ts";
-import { certificateHash, littleEndian } from "../engine/proof/plain-proof.ts";
+import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
+import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
 import { ENVIRONMENT, type Outcome, runGimpsNode } from "./gimps-node.ts";
 
 const F14 = fileURLToPath(new URL("../engine/vectors/F14.proof", import.meta.url));
 let dataDir = "";
-const obstacle = diskObstacle();
+const obstacle = diskSkipReason();
 
 function gimpsNode(...args: readonly string[]): Promise<Outcome> {
 	return runGimpsNode(args, { dataDir });

@@ -60,7 +60,7 @@ test("nodes that search together log what happens, without fields that every lin
 		return lines;
 	});
 	network.start();
-	network.untilSettled(600_000);
+	network.runUntilResolved(600_000);
 	network.run(10_000);
 	const lines = logs.flat();
 	for (const { fields } of lines) for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);

@@ -69,7 +69,7 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	});
 
 	it("says at the end that every exponent has a result", () => {
-		network.untilSettled(600_000);
+		network.runUntilResolved(600_000);
 		network.run(10_000);
 		const report = reportOf(network, daemon)();
 		expect(report).toMatchObject({ frontier: null, gaps: [], keys: { known: 2, stranger: 0, wrong: 0, forked: 0 } });

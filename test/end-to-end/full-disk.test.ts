@@ -8,10 +8,10 @@ import { DatabaseReader } from "../../src/storage/reader.ts";
 import { CLI, type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
-import { SmallDisk, diskObstacle } from "./small-disk.ts";
+import { SmallDisk, diskSkipReason } from "./small-disk.ts";
 import { until } from "./until.ts";
 
-const skipReason = diskObstacle();
+const skipReason = diskSkipReason();
 if (skipReason !== undefined) process.stderr.write(`skipped: a node on a full disk, because ${skipReason}\n`);
 
 const TIMEOUT_MS = 100_000;

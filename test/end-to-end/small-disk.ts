@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { descendants } from "./process-tree.ts";
 
 /** The reason if this machine cannot have such a disk, otherwise undefined. */
-export function diskObstacle(): string | undefined {
+export function diskSkipReason(): string | undefined {
 	if (process.platform !== "linux") return "mount namespaces need Linux";
 	if (process.getuid?.() !== 0) return "only root may mount";
 	for (const tool of ["unshare", "nsenter"])

@@ -16,7 +16,7 @@ import {
 	type TestProgress,
 	type TestResult,
 } from "../../src/engine/engine.ts";
-import { certificateHash, littleEndian } from "./proof/plain-proof.ts";
+import { certificateHash, littleEndian } from "./proof/reference-proof.ts";
 import { powerResidue } from "./reference.ts";
 
 type Result = TestResult | FactorResult | Certificate;

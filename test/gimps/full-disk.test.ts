@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { diskObstacle, SmallDisk } from "../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
 import { until } from "../end-to-end/until.ts";
 
 const RECORDER = fileURLToPath(new URL("full-disk-recorder.ts", import.meta.url));
 
-const obstacle = diskObstacle();
+const obstacle = diskSkipReason();
 if (obstacle !== undefined) process.stderr.write(`skipped: results on a full disk: ${obstacle}\n`);
 
 it.skipIf(obstacle !== undefined)("a result is written into reserved space, or as soon as there is space again", async () => {

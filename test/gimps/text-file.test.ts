@@ -4,7 +4,7 @@ import { chmod, link, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, sym
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { diskObstacle } from "../end-to-end/small-disk.ts";
+import { diskSkipReason } from "../end-to-end/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
 import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
 
@@ -84,7 +84,7 @@ describe("a text file that others change too", () => {
 		expect(await readdir(folder)).toEqual(["a"]);
 	});
 
-	it.skipIf(diskObstacle() !== undefined)("that is a mount point is overwritten", async () => {
+	it.skipIf(diskSkipReason() !== undefined)("that is a mount point is overwritten", async () => {
 		await writeFile(path("a"), "Test=61\nTest=89\n");
 		const module = new URL("../../src/gimps/text-file.ts", import.meta.url).href;
 		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "redo-log");`;

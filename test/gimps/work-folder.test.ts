@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ignoredListsWarning } from "../../src/gimps/folder-checks.ts";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
-import { diskObstacle } from "../end-to-end/small-disk.ts";
+import { diskSkipReason } from "../end-to-end/small-disk.ts";
 import { until } from "../end-to-end/until.ts";
 import { isLong } from "../long.ts";
 import { seeded } from "../engine/reference.ts";
@@ -125,7 +125,7 @@ describe("a folder with work", () => {
 		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89]);
 	});
 
-	it.skipIf(diskObstacle() !== undefined)(
+	it.skipIf(diskSkipReason() !== undefined)(
 		"empties a worktodo.add that is a mount point, also if its process was killed after copying it",
 		async () => {
 			await put("worktodo.add", "Test=61\nTest=89\n");

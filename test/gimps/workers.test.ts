@@ -10,7 +10,7 @@ import type { ResidueResult } from "../../src/engine/engine.ts";
 import { Workers } from "../../src/gimps/workers.ts";
 import { until } from "../end-to-end/until.ts";
 import { FakeEngine } from "../engine/fake-engine.ts";
-import { certificateHash, littleEndian } from "../engine/proof/plain-proof.ts";
+import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
 
 const AID = "0123456789ABCDEF0123456789ABCDEF";

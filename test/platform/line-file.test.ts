@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lineWriter } from "../../src/platform/line-file.ts";
-import { diskObstacle, SmallDisk } from "../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
 
 test("lines that do not fit are dropped and counted, no line is written in part, and the program continues", async ({ skip }) => {
-	const obstacle = diskObstacle();
+	const obstacle = diskSkipReason();
 	if (obstacle !== undefined) return skip(obstacle);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-line-file-"));
 	mkdirSync(join(folder, "disk"));

@@ -144,7 +144,7 @@ class PrimeSearch {
 	 * same time.
 	 */
 	expectHonestCredit(): void {
-		this.network.untilSettled(20 * MINUTE_MS);
+		this.network.runUntilResolved(20 * MINUTE_MS);
 		this.network.run(MINUTE_MS);
 		const credited = new Set(this.network.daemons.map(({ node }) => node.base.primes.largest.finder));
 		assert.equal(credited.size, 1, `credited: ${[...credited].join(", ")}`);
@@ -153,7 +153,7 @@ class PrimeSearch {
 
 	/** Expects that the range is finished, and that five minutes later these nodes credit the finder. */
 	expectCredit(daemons: readonly SimulatedDaemon[] = this.network.daemons): void {
-		this.network.untilSettled(20 * MINUTE_MS, daemons);
+		this.network.runUntilResolved(20 * MINUTE_MS, daemons);
 		this.network.run(5 * MINUTE_MS);
 		for (const { port, node } of daemons)
 			assert.deepEqual([node.base.primes.largest.exponent, node.base.primes.largest.finder], [PRIME, this.finder], `credited by ${port}`);

@@ -19,7 +19,7 @@ it.for(seedsOf(1, 3))("two keys that publish the same false results are rejected
 	const tested = new Set(network.residues().map(({ exponent }) => exponent));
 	const untested = primesBetween(RANGE.from, RANGE.to).filter((exponent) => !tested.has(exponent));
 	collude(network, "L", untested);
-	network.untilSettled(20 * MINUTE_MS);
+	network.runUntilResolved(20 * MINUTE_MS);
 	network.run(MINUTE_MS);
 	network.expectCorrectResults(network.daemons);
 	expectAttackersRejected(network);

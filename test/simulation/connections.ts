@@ -25,13 +25,13 @@ export class Connections extends PlainConnections {
 	breakOne(): void {
 		const open = [...this.ends.values()].filter((end) => end.open && end.other.open);
 		if (open.length === 0) return;
-		this.#break(this.chance.pick(open), true, this.chance.happens(0.7));
+		this.#break(this.random.pick(open), true, this.random.happens(0.7));
 	}
 
 	/** Breaks each connection with this probability. Sometimes only one end notices. */
 	breakSome(probability: number): void {
 		for (const end of this.ends.values())
-			if (end.isDialler && end.open && end.other.open && this.chance.happens(probability)) this.#break(end, true, this.chance.happens(0.7));
+			if (end.isDialler && end.open && end.other.open && this.random.happens(probability)) this.#break(end, true, this.random.happens(0.7));
 	}
 
 	/** The number of connections between each pair of nodes that are open at both ends. */
@@ -54,7 +54,7 @@ export class Connections extends PlainConnections {
 			if (!side.open) continue;
 			this.shut(side);
 			side.incoming.length = 0;
-			if (isNoticed) this.clock.after(this.chance.between(0, this.maxDelayMs), () => side.isAlive && side.host.closed(side.link, "broken"));
+			if (isNoticed) this.clock.after(this.random.between(0, this.maxDelayMs), () => side.isAlive && side.host.closed(side.link, "broken"));
 		}
 	}
 }

@@ -17,7 +17,7 @@ function expectSearchAndRelinking({ nodes, links, to }: { readonly nodes: number
 	});
 	const linksOfEach = (): number[] => network.daemons.filter(({ isUp }) => isUp).map(({ openLinks }) => openLinks);
 	network.start(5_000);
-	network.untilSettled(600_000);
+	network.runUntilResolved(600_000);
 	network.run(60_000);
 	// If there is less work than nodes, few keys become trusted, and the batches of the others need not reach every node.
 	if (nodes < 50) network.expectSameDatabases();

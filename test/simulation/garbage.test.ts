@@ -16,7 +16,7 @@ it.for(seedsOf(1, 6))(
 		const blocks = [blockOf(20_000).start, blockOf(21_000).start];
 		const attacker = new GarbagePeer({ port: 5_999, victims: network.daemons.map(({ port }) => port), blocks }, network);
 		network.start();
-		network.untilSettled(600_000);
+		network.runUntilResolved(600_000);
 		network.run(10_000);
 		network.expectCorrectResults(network.daemons);
 		expect([...penalized]).toEqual([5_999]);

@@ -30,7 +30,7 @@ it("no node tests a number whose factor another one has imported, even if they d
 		importer!.feed({ type: "factors-listed", factors: FACTORS });
 		network.run(3_000);
 		for (const daemon of others) daemon.up();
-		network.untilSettled(600_000);
+		network.runUntilResolved(600_000);
 		expect(
 			FACTORS.filter(({ exponent }) => tested.has(exponent)),
 			`seed ${seed}`,

@@ -87,7 +87,7 @@ function runSearch(seed: number, corrupt: Corrupt | null, maxShare = 0): SearchR
 		const share = liar === undefined ? null : new LeaseShare(network, liar, honest);
 		// All nodes start at the same moment, as when one command starts them.
 		network.start(0);
-		const time = network.untilSettled(MAX_MS, honest);
+		const time = network.runUntilResolved(MAX_MS, honest);
 		const held = share?.inLastThird ?? 0;
 		expect(held).toBeLessThanOrEqual(maxShare);
 		network.run(5_000);
@@ -164,7 +164,7 @@ describe("one dishonest node among eight honest ones", () => {
 			const startedAt = network.clock.now;
 			network.run(15_000);
 			other.up();
-			const time = network.untilSettled(MAX_MS, honest) - startedAt;
+			const time = network.runUntilResolved(MAX_MS, honest) - startedAt;
 			network.run(60_000);
 			network.expectCorrectResults(honest);
 			for (const { core } of honest) expect([seed, [...core.shared!.journals.forks.keys()]]).toEqual([seed, [one.key]]);

@@ -80,7 +80,7 @@ export class SharedNetwork {
 	}
 
 	/** Runs until all of these nodes report that the range is finished. Returns the virtual time at which they do. */
-	untilSettled(maxMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
+	runUntilResolved(maxMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
 		const end = this.clock.now + maxMs;
 		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isFinished)) {
 			const frontiers = daemons.map(({ core }) => core.shared!.evidence.knowledge.frontier);

@@ -29,7 +29,7 @@ function runSearch(network: SharedNetwork, honest: readonly SimulatedDaemon[]): 
 			if (output.event === "proof-refused") events.refused.push(output.facts.key);
 		};
 	network.start();
-	network.untilSettled(MAX_MS, honest);
+	network.runUntilResolved(MAX_MS, honest);
 	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--) network.run(5_000);
 	network.run(10_000);
 	return events;

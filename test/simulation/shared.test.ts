@@ -41,7 +41,7 @@ describe("nodes that search together", () => {
 				let time = 0;
 				simulate({ seed, nodes, ...range }, (network) => {
 					network.start();
-					time = network.untilSettled(600_000);
+					time = network.runUntilResolved(600_000);
 					network.run(10_000);
 					network.expectSameDatabases();
 					const { knowledge } = network.daemons[0]!.core.shared!.evidence;
@@ -79,7 +79,7 @@ describe("nodes that search together", () => {
 	it("send hardly any HAVE messages after the range is finished", () => {
 		simulate({ seed: 1, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 			network.start();
-			network.untilSettled(600_000);
+			network.runUntilResolved(600_000);
 			network.run(70_000);
 			let haveCount = 0;
 			for (const daemon of network.daemons) daemon.onSent = ({ msg_type }, copies) => void (haveCount += msg_type === "HAVE" ? copies : 0);
@@ -92,7 +92,7 @@ describe("nodes that search together", () => {
 		for (const seed of seeds) {
 			simulate({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 				network.start();
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(40_000);
 				const largest = network.daemons.map(({ node }) => `${node.base.primes.largest.exponent} by ${node.base.primes.largest.finder}`);
 				expect(new Set(largest).size).toBe(1);
@@ -110,7 +110,7 @@ describe("nodes that search together", () => {
 						if ((output.type === "test" || output.type === "check") && output.exponent === 21_701) tests.push(daemon.port);
 					};
 				network.start();
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(40_000);
 				expect(tests.toSorted((one, other) => one - other)).toEqual(network.daemons.map(({ port }) => port));
 				for (const { core } of network.daemons) expect(core.shared!.evidence.isTestedHere(21_701)).toBe(true);
@@ -124,7 +124,7 @@ describe("nodes that search together", () => {
 				const ports = network.daemons.map(({ port }) => port);
 				for (const one of ports) for (const other of ports) if ((one + other) % 2 === 1) network.connections.silent.add(`${one}>${other}`);
 				network.start();
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				const finders = (): number[] => network.daemons.map(({ node }) => node.base.primes.largest.finder);
 				expect(new Set(finders()).size).toBeGreaterThan(1);
 				network.connections.silent.clear();
@@ -145,7 +145,7 @@ describe("nodes that search together", () => {
 				network.run(40_000);
 				victim!.up();
 				expect(victim!.database.batchesOf(victim!.key).length).toBe(storedBatches);
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(40_000);
 				network.expectSameDatabases();
 			});
@@ -174,7 +174,7 @@ describe("nodes that search together", () => {
 				one!.clockErrorMs = 0;
 				one!.up();
 				network.run(100_000);
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(60_000);
 				network.expectSameDatabases();
 				network.expectCorrectResults(network.daemons);
@@ -206,7 +206,7 @@ describe("nodes that search together", () => {
 				victim!.database.lose();
 				network.run(5_000);
 				victim!.up();
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(60_000);
 				network.expectSameDatabases();
 				for (const { core } of network.daemons) expect(core.shared!.journals.forks.size).toBe(0);
@@ -225,7 +225,7 @@ describe("nodes that search together", () => {
 				};
 				peer.up();
 				network.start();
-				network.untilSettled(600_000);
+				network.runUntilResolved(600_000);
 				network.run(40_000);
 				network.expectSameDatabases();
 				// The HAVE at the beginning of each link is the only message of the shared search.
@@ -245,7 +245,7 @@ describe("nodes that search together", () => {
 				const isTrusted = (): boolean => healthy.isUp && healthy.core.shared!.evidence.trust.trustedKeys.length > 0;
 				broken.lie = (exponent, random) => (isTrusted() ? LIES.residue(exponent, random) : null);
 				network.start();
-				network.untilSettled(600_000, [healthy]);
+				network.runUntilResolved(600_000, [healthy]);
 				network.expectCorrectResults([healthy]);
 				expect(Math.max(...tests.values())).toBeLessThanOrEqual(2);
 			});
@@ -259,7 +259,7 @@ describe("nodes that search together", () => {
 				broken.lie = LIES.residue;
 				network.start();
 				const honest = network.daemons.filter((daemon) => daemon !== broken);
-				network.untilSettled(900_000, honest);
+				network.runUntilResolved(900_000, honest);
 				network.run(10_000);
 				network.expectCorrectResults(honest);
 				for (const { core } of honest) {

@@ -31,7 +31,7 @@ it("a bounded search ends even if new keys keep claiming false primes", { tags: 
 	const records = (key: number) => [[primes[key]!, "L", "0".repeat(16), 1]] as const;
 	const flood = new KeyFlood({ port: 6_000, victims, keys: 1_000, records }, network);
 	network.start();
-	network.untilSettled(1_200_000);
+	network.runUntilResolved(1_200_000);
 	// Nodes wait for others for at most a minute.
 	network.run(60_000);
 	expect(flood.delivered).toBeGreaterThan(900);

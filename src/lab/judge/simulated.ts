@@ -82,8 +82,8 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 
 /** The environment of the scenarios: the nodes under test and the judge's fake peers, joined by simulated connections. */
 function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDependencies {
-	const chance = new SeededRandom(SEED);
-	const connections = new Connections(clock, chance, /* loopback */ true);
+	const random = new SeededRandom(SEED);
+	const connections = new Connections(clock, random, /* loopback */ true);
 	connections.maxDelayMs = MAX_DELAY_MS;
 	let nextMessageId = 1;
 	return {
@@ -105,7 +105,7 @@ function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDe
 		start: (port, peers) => {
 			const options = { id: port, peers: peers.map((peer) => `${HOST}:${peer}`), primeTtl: PRIME_TTL, firstMessageId: nextMessageId };
 			nextMessageId += MESSAGE_IDS_PER_START;
-			const node = new SimulatedNode(options, { clock, chance, connections, respond, onMessage: () => {} });
+			const node = new SimulatedNode(options, { clock, random, connections, respond, onMessage: () => {} });
 			node.start();
 			return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
 		},

@@ -24,7 +24,7 @@ const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 /** At the start the nodes form a line: each is configured with the previous one as its peer. */
 export function simulateNetwork(respond: Respond): Trace {
 	const clock = new Clock();
-	const chance = new SeededRandom(11);
+	const random = new SeededRandom(11);
 	const messages: Transmission[] = [];
 	const peerChanges: PeerChange[] = [];
 	const largestPrimes: LargestPrime[] = [];
@@ -36,7 +36,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const id = FIRST_ID + node;
 		const assumedAlive = node === 0 ? [] : [id - 1];
 		const options = { id, firstMessageId: 1, primeTtl: 2, timing: TIMING_WITHOUT_REPEATS, searches: true, assumedAlive };
-		const base = new BaseNode(options, { random: chance.next, refutes, rules: BASE_RULES });
+		const base = new BaseNode(options, { random: random.next, refutes, rules: BASE_RULES });
 		const timer = new Timer(clock);
 		/** Only the search with this id may report a prime, so incrementing it cancels the running search. */
 		let currentSearchId = 0;
@@ -62,7 +62,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const search = (above: number): void => {
 			const searchId = ++currentSearchId;
 			const finish = () => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) });
-			clock.after(chance.between(...SEARCH_RANGE_MS), finish);
+			clock.after(random.between(...SEARCH_RANGE_MS), finish);
 		};
 		const recordPeerChange = (peer: number, isAdded: boolean) => peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
 		/** There are no connections to open here, so a new peer can be reached at once. */
@@ -73,7 +73,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const send = (to: number, message: Message): void => {
 			const receiver = nodes[to - FIRST_ID];
 			if (receiver === undefined || to === id || isFlooded()) return;
-			const arrivesAt = clock.now + chance.between(...DELAY_RANGE_MS);
+			const arrivesAt = clock.now + random.between(...DELAY_RANGE_MS);
 			const content = { exponent: message.data ?? 0, originator: message.msg_originator - FIRST_ID };
 			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, type: message.msg_type, ...content });
 			clock.at(arrivesAt, () => receiver.receive(message));

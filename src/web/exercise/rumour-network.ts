@@ -59,8 +59,8 @@ export class RumourNetwork {
 		this.#settings = settings;
 		this.#dependencies = dependencies;
 		const { nodes, links, delay } = settings;
-		const chance = new SeededRandom(1);
-		const peersOf = (index: number) => (nodes <= MAX_RING_SIZE ? initialPeers(index, nodes, links) : randomPeers(index, links, chance));
+		const random = new SeededRandom(1);
+		const peersOf = (index: number) => (nodes <= MAX_RING_SIZE ? initialPeers(index, nodes, links) : randomPeers(index, links, random));
 		this.#simulation = new Simulation({
 			peers: Array.from({ length: nodes }, (_, index) => peersOf(index)),
 			firstPort: FIRST_ID,
@@ -160,9 +160,9 @@ export class RumourNetwork {
 }
 
 /** Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones, so that a node has about `links` links. */
-function randomPeers(index: number, links: number, chance: SeededRandom): number[] {
+function randomPeers(index: number, links: number, random: SeededRandom): number[] {
 	if (index === 0) return [];
 	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in turn.
 	const dialCount = index % 2 === 0 ? Math.ceil(links / 2) : Math.floor(links / 2);
-	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => chance.integer(0, index - 1))])];
+	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => random.integer(0, index - 1))])];
 }

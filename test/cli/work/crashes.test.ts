@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
-import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
-import { certificateHash, littleEndian } from "../../engine/proof/plain-proof.ts";
+import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
 
 /** Lines that search for factors before their test name a Mersenne prime, so that no factor ends the test early. */
@@ -136,7 +136,7 @@ async function checkResults(folder: string, message: string): Promise<void> {
 
 it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () => workWithFaults({ kills: 3, fills: 0 }));
 
-const obstacle = diskObstacle();
+const obstacle = diskSkipReason();
 if (obstacle !== undefined) process.stderr.write(`skipped: work on a disk that fills: ${obstacle}\n`);
 it.skipIf(obstacle !== undefined)(
 	"neither loses nor duplicates a result with twelve kills and three full disks",

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
-import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { until } from "../../end-to-end/until.ts";
 import { preloadArgs } from "../gimps-node.ts";
 
@@ -21,7 +21,7 @@ const BLOCK_BEFORE_TEST = preloadArgs(`
 	};
 `);
 
-const obstacle = diskObstacle();
+const obstacle = diskSkipReason();
 if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a full disk: ${obstacle}\n`);
 
 it.skipIf(obstacle !== undefined)("a result waits until there is disk space for its proof", async () => {

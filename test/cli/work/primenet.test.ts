@@ -7,7 +7,7 @@ import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { until } from "../../end-to-end/until.ts";
-import { littleEndian } from "../../engine/proof/plain-proof.ts";
+import { littleEndian } from "../../engine/proof/reference-proof.ts";
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
 
 const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);

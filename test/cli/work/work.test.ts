@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { until } from "../../end-to-end/until.ts";
 import { ENVIRONMENT, ON_TERMINAL } from "../gimps-node.ts";
-import { certificateHash, littleEndian } from "../../engine/proof/plain-proof.ts";
+import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue } from "../../engine/reference.ts";
 
 const AID = "0123456789ABCDEF0123456789abcdef";

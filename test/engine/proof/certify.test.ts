@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { certify } from "../../../src/engine/proof/certify.ts";
 import { powerResidue, randomBelow, seeded } from "../reference.ts";
-import { certificateHash, littleEndian } from "./plain-proof.ts";
+import { certificateHash, littleEndian } from "./reference-proof.ts";
 import { squarers } from "./verify-in-process.ts";
 
 let dataDir = "";

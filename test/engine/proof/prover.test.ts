@@ -12,7 +12,7 @@ import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
-import { referenceAccepts, encodeProof, referenceProof } from "./plain-proof.ts";
+import { referenceAccepts, encodeProof, referenceProof } from "./reference-proof.ts";
 import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { seeded } from "../reference.ts";
-import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./plain-proof.ts";
+import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./reference-proof.ts";
 import { verifyBytes, verifyFile } from "./verify-in-process.ts";
 
 const F14 = fileURLToPath(new URL("../vectors/F14.proof", import.meta.url));

@@ -1,5 +1,5 @@
 // Builds saves of unfinished tests of M1279 in Prime95's format, with the simplest possible code.
-import { littleEndian } from "../proof/plain-proof.ts";
+import { littleEndian } from "../proof/reference-proof.ts";
 import { powerResidue } from "../reference.ts";
 
 export const P = 1_279;

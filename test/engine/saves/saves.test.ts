@@ -6,11 +6,11 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldSaves, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { SaveStore } from "../../../src/engine/saves/saves.ts";
-import { diskObstacle, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
 
 const EXPONENT = 521;
-const obstacle = diskObstacle();
+const obstacle = diskSkipReason();
 if (obstacle !== undefined) console.log(`a full disk is not tested: ${obstacle}`);
 
 function save(iteration: number, seconds = 1.5): Save {
