@@ -2,6 +2,7 @@
 // message to what the peer understands.
 // It also introduces peers to each other. In the base protocol a node learns of a distant one only by receiving a PRIME that it originated, and new primes
 // are rare. So this node stores at most one PRIME per peer and replays some of these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
+import { isKnownMersenne } from "../search/exponents.ts";
 import type { SharedPayload } from "../search/payloads.ts";
 import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";
@@ -81,7 +82,13 @@ export class Outbox {
 		const link = replyLink?.peer === peer ? replyLink : this.#dependencies.links.linkTo(peer);
 		if (link?.isOpen !== true) return undefined;
 		if (message.msg_type === "PING") link.pingedAt = now;
-		return message.msg_originator === this.#options.id || link.takeToken(now, "forward", FORWARD_RATE) ? link : undefined;
+		if (message.msg_originator === this.#options.id) return link;
+		// A flood of false claims must not crowd out a real prime. So a known prime that is larger than any forwarded on this link is exempt from the limit.
+		if (message.msg_type === "PRIME" && message.data > link.largestForwarded && isKnownMersenne(message.data)) {
+			link.largestForwarded = message.data;
+			return link;
+		}
+		return link.takeToken(now, "forward", FORWARD_RATE) ? link : undefined;
 	}
 
 	#emitSend(to: readonly Recipient[], message: AnyMessage): void {

@@ -38,6 +38,22 @@ function prime(id: number, originator: number, data: number, forwarder = 5_002):
 }
 
 describe("a node", () => {
+	it("forwards a real prime once even if false claims have used up the rate for forwarding", () => {
+		const flooded = createNode();
+		for (const link of [1, 2, 3]) {
+			open(flooded, 0, link);
+			receive(flooded, 0, link, prime(0, 5_001 + link, 2, 5_001 + link));
+		}
+		const isForwarded = (link: number, id: number, exponent: number): boolean =>
+			receive(flooded, 0, link, prime(id, 7_000, exponent, 5_001 + link)).some(
+				(output) => output.type === "send" && output.message.data === exponent && output.to.some(({ peer }) => peer === 5_004),
+			);
+		// 2^101 - 1 is composite, but passes the quick check.
+		const forwarded = Array.from({ length: FORWARD_RATE.burst + 1 }, (_, id) => isForwarded(1, id, 101));
+		expect([forwarded[0], forwarded.at(-1)]).toEqual([true, false]);
+		expect([isForwarded(2, 2_000, 127), isForwarded(2, 2_001, 127), isForwarded(2, 2_002, 521)]).toEqual([true, false, true]);
+	});
+
 	it("limits the rate of PRIMEs on each link, and does not penalize a peer that may only have forwarded them", () => {
 		const flooded = createNode();
 		open(flooded, 0, 1);

@@ -26,6 +26,8 @@ export class PeerLink extends Liveness {
 	/** The shortest time in which the peer has answered a PING; infinity before the first answer. */
 	roundTripMs = Infinity;
 	pingedAt: number | null = null;
+	/** The exponent of the largest known Mersenne prime that this node has forwarded on the link. */
+	largestForwarded = 2;
 	readonly #buckets = new Map<MessageType | "forward", TokenBucket>();
 
 	constructor(now: number, opened: LinkOpened, prover: Prover) {
