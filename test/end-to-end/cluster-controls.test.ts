@@ -1,5 +1,6 @@
 // The commands for a running cluster, with real processes: delay, pause, cut links, kill and start nodes.
 import { mkdtemp, rm } from "node:fs/promises";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -175,4 +176,19 @@ test("other websites cannot use these commands", async () => {
 	const forged = await fetch(`${url}/cluster/pause`, { method: "POST", headers: { origin: "http://evil.example" } });
 	expect(forged.status).toBe(403);
 	expect((await get<ClusterState>("cluster")).is_paused).toBe(false);
+});
+
+test("a killed node can be started again at once, before its process has ended", async () => {
+	const pidOf = async () => (await get<ClusterState>("cluster")).nodes.find(({ id }) => id === first)?.pid ?? undefined;
+	const before = await until("the node runs", pidOf);
+	// Both requests are in one packet, so the cluster handles the second before it can learn of the exit.
+	const socket = connect(Number(new URL(url).port), "127.0.0.1");
+	socket.write(["kill", "start"].map((command) => `POST /cluster/${command}/${first} HTTP/1.1\r\nHost: localhost\r\n\r\n`).join(""));
+	let answers = "";
+	socket.on("data", (text) => (answers += String(text)));
+	const statuses = () => Array.from(answers.matchAll(/HTTP\/1.1 (\d+)/g), ([, status]) => status);
+	await until("both requests are answered", () => statuses().length === 2);
+	socket.destroy();
+	expect(statuses()).toEqual(["200", "200"]);
+	await until("the node runs again", async () => ((await pidOf()) ?? before) !== before);
 });

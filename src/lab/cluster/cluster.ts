@@ -191,7 +191,12 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	/** Starts a node that is down. Returns false if it is unknown or already running, or if the cluster is not running. */
 	start(port: number): boolean {
 		const member = this.members.find((candidate) => candidate.port === port);
-		if (member === undefined || member.process !== null || !this.#isRunning) return false;
+		if (member === undefined || !this.#isRunning) return false;
+		if (member.process !== null) {
+			// A node that was just killed starts as soon as its exit has been handled.
+			if (member.isKilled) void member.process.ended.then(() => setImmediate(() => this.start(port)));
+			return member.isKilled;
+		}
 		member.isKilled = false;
 		this.#spawn(member).catch((error: Error) => this.#scheduleRestart(member, error.message));
 		return true;
