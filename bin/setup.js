@@ -17,12 +17,14 @@ try {
 	node = currentNode(report);
 	process.env.PATH = [dirname(node), join(ROOT, "node_modules", ".bin"), process.env.PATH].join(delimiter);
 	installPackages();
-	build("program", ["src", "bin/bundle.js"], [node, "bin/bundle.js"]);
-	build("kernels", ["src/engine/kernel", "src/engine/native"], [node, "src/engine/kernel/generator/build.ts"]);
+	build("program", ["src", "bin/bundle.js", "package-lock.json"], [node, "bin/bundle.js"]);
+	// The kernels take a minute to build, so only the one package that they need is among their inputs.
+	const kernelInputs = ["src/engine/kernel", "src/engine/native", "node_modules/assemblyscript/package.json"];
+	build("kernels", kernelInputs, [node, "src/engine/kernel/generator/build.ts"]);
 	const vite = (...config) => [node, "node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn", ...config];
-	build("page", ["src"], vite());
+	build("page", ["src", "package-lock.json"], vite());
 	// The standalone page needs no server: it contains the protocol, and simulates its nodes.
-	build("standalone", ["src"], vite("--mode", "standalone"));
+	build("standalone", ["src", "package-lock.json"], vite("--mode", "standalone"));
 } catch (error) {
 	if (!(error instanceof SetupError)) throw error;
 	die(error.message);
@@ -54,7 +56,7 @@ function installPackages() {
 /** Runs a step of the build if the contents of its inputs have changed since it last succeeded. */
 function build(step, inputs, command) {
 	const stamp = `dist/.built-${step}`;
-	const hash = digest([...inputs, "package-lock.json"]);
+	const hash = digest(inputs);
 	if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return;
 	report(`building ${step}`);
 	mkdirSync("dist", { recursive: true });
