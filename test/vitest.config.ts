@@ -13,6 +13,8 @@ const LIVE = [
 	"test/lab/judge/endings.test.ts",
 	"test/web/{page,browser,standalone,exercise,join,class,tampered}.test.ts",
 ];
+/** These files start Chromium, Firefox and WebKit, each of which keeps a processor busy. All have the tag `long`. */
+const BROWSERS = ["test/web/engines/*.test.ts"];
 /** This file is so sensitive to load that it runs alone. */
 const TIMED = ["test/end-to-end/attacks.test.ts"];
 /** The timeouts are generous, for busy machines. Only a failing test reaches them. */
@@ -61,11 +63,12 @@ export default defineConfig({
 			project("live", { include: LIVE, exclude: [...JUDGED, ...MANY_JUDGED, ...TIMED] }, { at: 0, files: 5, retry: REAL_TIME_RETRIES }),
 			project(
 				"tests",
-				{ include: ["test/**/*.test.ts"], exclude: [...LIVE, ...JUDGED, ...MANY_JUDGED, ...TIMED] },
+				{ include: ["test/**/*.test.ts"], exclude: [...LIVE, ...JUDGED, ...MANY_JUDGED, ...BROWSERS, ...TIMED] },
 				{ at: 0, files: 5, retry: OTHER_RETRIES },
 			),
 			project("many judged", { include: MANY_JUDGED }, { at: 1, files: 2, retry: REAL_TIME_RETRIES }),
-			project("timed", { include: TIMED }, { at: 2, files: 1, retry: REAL_TIME_RETRIES }),
+			project("browsers", { include: BROWSERS }, { at: 2, files: 2, retry: REAL_TIME_RETRIES }),
+			project("timed", { include: TIMED }, { at: 3, files: 1, retry: REAL_TIME_RETRIES }),
 		],
 	},
 });

@@ -51,6 +51,11 @@ export class NetworkLab {
 		return [...this.#inside(), "ip", "netns", "exec", host];
 	}
 
+	/** Like on(), but the other command shares only the host's network. It receives signals as usual, and does not end with the lab. */
+	onNetworkOf(host: string): [string, ...string[]] {
+		return ["nsenter", `--net=/proc/${this.#init}/root/run/netns/${host}`, "--"];
+	}
+
 	/** Disconnects the host from the network, as if its cable was unplugged: its connections are not closed, but become silent. */
 	cut(host: string): void {
 		this.run(`ip link set port${this.#hosts.indexOf(host)} down`);

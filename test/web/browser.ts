@@ -4,20 +4,20 @@ import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { beforeEach } from "vitest";
 
-const EXECUTABLE = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
+export const CHROMIUM = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 
 /** Generous, for busy machines. Only a failing test waits this long. */
 const TIMEOUT_MS = Number(process.env["PATIENCE"] ?? 100_000);
 
 /** Why the browser tests are skipped; null if they run. */
-export const noBrowser: string | null = existsSync(EXECUTABLE)
+export const noBrowser: string | null = existsSync(CHROMIUM)
 	? null
-	: `tests of the page in a browser are skipped: there is no ${EXECUTABLE} (install Debian's chromium, or name another in CHROMIUM)`;
+	: `tests of the page in a browser are skipped: there is no ${CHROMIUM} (install Debian's chromium, or name another in CHROMIUM)`;
 if (noBrowser !== null) process.stderr.write(`${noBrowser}\n`);
 
-export function launch(): Promise<Browser> {
+export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
 	return chromium.launch({
-		executablePath: EXECUTABLE,
+		executablePath,
 		timeout: TIMEOUT_MS,
 		args: [
 			"--headless",
