@@ -6,8 +6,9 @@ import { basename, dirname, extname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { types } from "node:util";
 import { createContext, runInContext } from "node:vm";
-import type { Action, Respond } from "../protocol/respond.ts";
-import { callRespond, explainError, formatValue } from "../protocol/valid-actions.ts";
+import type { UserRespond as Respond } from "../protocol/custom-respond.ts";
+import { functionsOf, replaceable } from "../protocol/user-functions.ts";
+import { formatValue, wrapCalls } from "../protocol/valid-actions.ts";
 import { Python } from "../python/python-respond.ts";
 import type { EventRecorder } from "./reports/event-recorder.ts";
 
@@ -47,13 +48,10 @@ export async function readRespond(file: string): Promise<Respond> {
 			return (await python).load(readFileSync(path, "utf8"), basename(path));
 		}
 		// Node caches modules by their URL, so each load needs a new one.
-		const loaded: Readonly<Record<string, unknown>> = await import(`${pathToFileURL(path).href}?load=${++loadCount}`);
-		const respond = loaded["default"] ?? loaded["respond"];
-		if (typeof respond === "function") return respond as Respond;
+		return functionsOf(await import(`${pathToFileURL(path).href}?load=${++loadCount}`));
 	} catch (error) {
 		throw new RespondFileError(describeError(error, file), { cause: error });
 	}
-	throw new RespondFileError({ at: file, reason: 'it exports no function: write "export default function respond(state, message)"' });
 }
 
 async function loadPython(): Promise<Python> {
@@ -69,10 +67,10 @@ async function loadPython(): Promise<Python> {
 /** Returns a function that calls the latest version of the user's function. If a saved version cannot be loaded, the previous one stays in use. */
 export function withReloading(respond: Respond, file: string, recorder: EventRecorder, isStopping: () => boolean): Respond {
 	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
-	let current = guarded(respond, file, onProblem);
+	const latest = replaceable(guarded(respond, file, onProblem));
 	const reload = async (): Promise<void> => {
 		try {
-			current = guarded(await readRespond(file), file, onProblem);
+			latest.replace(guarded(await readRespond(file), file, onProblem));
 			recorder.write("respond-reloaded", {});
 		} catch (error) {
 			if (!(error instanceof RespondFileError)) throw error;
@@ -85,7 +83,7 @@ export function withReloading(respond: Respond, file: string, recorder: EventRec
 		else if (mtimeMs > 0) void reload();
 	};
 	watchFile(file, { interval: WATCH_INTERVAL_MS, persistent: false }, onChange);
-	return (state, message) => current(state, message);
+	return latest.respond;
 }
 
 /** Wraps the user's function so that an error, a timeout or an invalid result gives no actions, and is reported to `onProblem`. */
@@ -93,10 +91,10 @@ export function guarded(respond: Respond, file: string, onProblem: ProblemListen
 	const logged = new Set<string>();
 	// Node can put a timeout on a script but not on a function call, so the function is called from a one-line script.
 	const context = createContext({});
-	return (state, message) => {
+	return wrapCalls(respond, (_, run) => {
 		try {
-			context["answer"] = () => callRespond(respond, state, message);
-			return runInContext("answer()", context, { timeout, displayErrors: false }) as readonly Action[];
+			context["answer"] = run;
+			return runInContext("answer()", context, { timeout, displayErrors: false }) as ReturnType<typeof run>;
 		} catch (error) {
 			const problem = describeError(error, file);
 			// Numbers and quoted messages are removed, so that repetitions of the same mistake are recognized.
@@ -107,7 +105,7 @@ export function guarded(respond: Respond, file: string, onProblem: ProblemListen
 			}
 			return [];
 		}
-	};
+	});
 }
 
 /** Finds the line of the user's file in the error's stack. */
@@ -119,5 +117,5 @@ function describeError(error: unknown, file: string): RespondProblem {
 		const [, afterName = ""] = (error.stack ?? "").split(name);
 		return /^(?:\?load=\d+)?:(\d+)/.exec(afterName)?.[1] ?? [];
 	})[0];
-	return { reason: explainError(error.message), at: line === undefined ? file : `${file}:${line}` };
+	return { reason: error.message, at: line === undefined ? file : `${file}:${line}` };
 }

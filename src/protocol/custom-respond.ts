@@ -1,12 +1,29 @@
-// Runs a respond function that a user wrote (see respond.ts) in place of the base protocol's own handling of PING, PONG and PRIME, and carries out the
-// actions that it returns. Links, rate limits and the quick check of claims still apply, so the function never sees an obviously false new claim.
-import type { Respond } from "./respond.ts";
+// Runs the functions that a user wrote (see respond.ts) in place of the base protocol's own routines,
+// and carries out the actions that they return. Links, rate limits and the quick check of claims
+// still apply, so respond never sees an obviously false new claim.
+import type { Respond, Routine, State } from "./respond.ts";
 import type { Dependencies, Input, Output, Rules } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
+import type { Routine as BaseRoutine } from "./base/routines.ts";
 
-interface CustomRespondDependencies extends Pick<Dependencies, "refutes">, Pick<Rules, "mayBeFromOriginator"> {
+/** The first two have the names of the original exercise. Only the page's challenge calls `tick`. */
+export const ROUTINE_NAMES = ["send_pings_to_everyone", "evict_stale_peers", "tick"] as const;
+export type RoutineName = (typeof ROUTINE_NAMES)[number];
+
+/** A user's respond function, together with the routines that the same file defines. */
+export interface UserRespond extends Respond {
+	readonly routines?: { readonly [Name in RoutineName]?: Routine };
+}
+
+const REPLACED_BY: { readonly [Name in BaseRoutine]?: RoutineName } = { ping: "send_pings_to_everyone", evict: "evict_stale_peers" };
+
+export interface CustomRespondDependencies extends Pick<Dependencies, "refutes" | "random">, Pick<Rules, "mayBeFromOriginator"> {
 	readonly id: number;
+	/** In milliseconds. */
+	readonly now: number;
+	/** The same object for all calls at this node. */
+	readonly memory: State["memory"];
 	readonly base: BaseNode;
 	/** Passes an input to the base protocol, and performs its outputs. */
 	readonly toBase: (input: Input) => void;
@@ -15,25 +32,60 @@ interface CustomRespondDependencies extends Pick<Dependencies, "refutes">, Pick<
 }
 
 export function runCustomRespond(respond: Respond, message: Message, dependencies: CustomRespondDependencies): void {
-	const { id, base, refutes, toBase, perform } = dependencies;
-	const { peers, primes } = base;
+	const { base, refutes, toBase, perform } = dependencies;
 	const duplicate = base.hasSeen(message);
 	perform({ type: "message-received", message, duplicate });
-	const isNewClaim = message.msg_type === "PRIME" && !duplicate && !primes.isVerified(message.data);
+	const isNewClaim = message.msg_type === "PRIME" && !duplicate && !base.primes.isVerified(message.data);
 	if (isNewClaim && refutes(message.data)) return perform({ type: "refuted", message });
-	const { exponent: biggest_prime, finder: biggest_prime_sender } = primes.largest;
-	const state = { id, peers: [...peers.keys()], biggest_prime, biggest_prime_sender, msg_id: base.messageId };
-	for (const action of respond({ ...state, hasSeen: (other) => base.hasSeen(other) }, message)) {
+	for (const action of respond(stateOf(dependencies), message)) {
 		if (action.do === "remember") base.remember(message);
 		else if (action.do === "hear") markSeen(action.peer, message, dependencies);
-		else if (action.do === "send") {
-			// A message that the function created gets the next msg_id. One of this node's own PRIMEs that came back and is forwarded keeps its msg_id.
-			const isCopy = action.message.msg_originator === message.msg_originator && action.message.msg_id === message.msg_id;
-			const isNew = action.message.msg_originator === id && !isCopy;
-			perform({ type: "send", to: action.to, message: isNew ? { ...action.message, msg_id: base.messageId++ } : action.message });
-		} else toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
+		else if (action.do === "send") send(action.to, action.message, message, dependencies);
+		else toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
 	}
 	base.noteLargest(message);
+}
+
+/** Answers the base protocol's output "runs". Does nothing unless the user wrote that routine. */
+export function runCustomRoutine(respond: UserRespond, routine: BaseRoutine, dependencies: CustomRespondDependencies): void {
+	for (const action of replacementOf(respond, routine)?.(stateOf(dependencies)) ?? []) {
+		if (action.do === "send") send(action.to, action.message, null, dependencies);
+		else dependencies.toBase({ type: "evict", peer: action.peer });
+	}
+}
+
+/** Whether the user's file has a function that runs in place of this routine. */
+export function isReplaced(respond: UserRespond | undefined, routine: BaseRoutine): boolean {
+	return replacementOf(respond, routine) !== undefined;
+}
+
+function replacementOf(respond: UserRespond | undefined, routine: BaseRoutine): Routine | undefined {
+	const name = REPLACED_BY[routine];
+	return name && respond?.routines?.[name];
+}
+
+function stateOf({ id, now, base, memory, random }: CustomRespondDependencies): State {
+	const last_heard: Record<number, number> = {};
+	for (const peer of base.peers.values()) last_heard[peer.id] = (now - peer.silentMs(now)) / 1_000;
+	return {
+		id,
+		peers: [...base.peers.keys()],
+		biggest_prime: base.primes.largest.exponent,
+		biggest_prime_sender: base.primes.largest.finder,
+		msg_id: base.messageId,
+		hasSeen: (message) => base.hasSeen(message),
+		now: now / 1_000,
+		last_heard,
+		memory,
+		random,
+	};
+}
+
+/** A message that the function created gets the next msg_id. An own PRIME that came back and is forwarded keeps its msg_id. */
+function send(to: readonly number[], message: Message, received: Message | null, { id, base, perform }: CustomRespondDependencies): void {
+	const isCopy = message.msg_originator === received?.msg_originator && message.msg_id === received.msg_id;
+	const isNew = message.msg_originator === id && !isCopy;
+	perform({ type: "send", to, message: isNew ? { ...message, msg_id: base.messageId++ } : message });
 }
 
 /** The action "hear": marks the forwarder as alive, or adds the originator of a PRIME as a peer if the base protocol would. */

@@ -3,7 +3,7 @@
 import type { Reach } from "../common/address.ts";
 import type { Credit, LinkInfo } from "../common/connection.ts";
 import type { SharedPayload } from "../search/payloads.ts";
-import type { Respond } from "./respond.ts";
+import type { UserRespond } from "./custom-respond.ts";
 import type * as Base from "./base/events.ts";
 import type { Fault } from "./links/penalty-scores.ts";
 import type { AnyMessage, MessageType, SharedMessage } from "./messages/kinds.ts";
@@ -22,7 +22,7 @@ export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	readonly dhtLinks?: { readonly min: number; readonly max: number };
 }
 
-export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
+export interface NodeDependencies extends Omit<Base.Dependencies, "rules" | "isReplaced"> {
 	/** The estimated time to test a claim; 0 if the test would take too long, so that the list of known primes decides. */
 	readonly secondsPerCheck: (exponent: number) => number;
 	/** How much evidence there is that this key found the prime, from 0 up. By default there is none. */
@@ -31,8 +31,8 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules"> {
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */
 	readonly sign: (text: string) => string;
-	/** The user's own function that answers PING, PONG and PRIME. It must be pure, and must not throw. */
-	readonly respond?: Respond;
+	/** The user's own function that answers PING, PONG and PRIME, and any routines that come with it. They must not throw. */
+	readonly respond?: UserRespond;
 }
 
 /** How a link reaches the other node: over TCP, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */

@@ -13,8 +13,9 @@ import { TokenBucket } from "../common/token-bucket.ts";
 import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Verdict } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";
 import { BaseNode } from "./base/node.ts";
+import type { Routine } from "./base/routines.ts";
 import { Claims } from "./claims.ts";
-import { runCustomRespond } from "./custom-respond.ts";
+import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustomRoutine } from "./custom-respond.ts";
 import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
 import { Keys } from "./keys.ts";
 import { TEST_BROADCAST_RATE } from "./limits.ts";
@@ -37,6 +38,8 @@ export class Node {
 	#testBroadcastLimit: TokenBucket | null = null;
 	/** Results of the search and of signature checks that arrived while the node was asleep (paused by its user). */
 	#postponed: NodeInput[] = [];
+	/** What the user's functions get as `state.memory`. */
+	#userMemory = {};
 	#outputs: NodeOutput[] = NO_OUTPUTS;
 
 	constructor(options: NodeOptions, dependencies: NodeDependencies) {
@@ -45,7 +48,10 @@ export class Node {
 		const emit = this.#emit.bind(this);
 		this.#keys = new Keys(options, dependencies, emit);
 		const { rules } = this.#keys;
-		this.base = new BaseNode({ ...options, assumedAlive: peersAssumedAlive(options) }, { ...dependencies, rules });
+		this.base = new BaseNode(
+			{ ...options, assumedAlive: peersAssumedAlive(options) },
+			{ ...dependencies, rules, isReplaced: (routine) => isReplaced(dependencies.respond, routine) },
+		);
 		this.claims = new Claims({ ...dependencies, ...rules, primes: this.base.primes });
 		this.links = new Links(options, { ...dependencies, base: this.base, keys: this.#keys, toBase: this.#toBase.bind(this), emit });
 		this.#outbox = new Outbox(options, { base: this.base, links: this.links, emit });
@@ -195,17 +201,21 @@ export class Node {
 	/** Hands a PING, PONG or PRIME to the base protocol, or to the user's own respond function. */
 	#respond(now: number, link: PeerLink, message: Message): void {
 		this.#replyLink = link;
-		const { respond, refutes } = this.#dependencies;
+		const { respond } = this.#dependencies;
 		if (respond === undefined) this.#toBase(now, { type: "message", message });
-		else {
-			const toBase = (input: BaseInput): void => this.#toBase(now, input);
-			// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only the user's function may accept primes.
-			const perform = (output: BaseOutput): void =>
-				output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
-			runCustomRespond(respond, message, { id: this.#options.id, base: this.base, refutes, ...this.#keys.rules, toBase, perform });
-		}
+		else runCustomRespond(respond, message, this.#forUser(now));
 		this.#replyLink = null;
 		this.#decideClaims(now);
+	}
+
+	/** What the user's functions work on. */
+	#forUser(now: number): CustomRespondDependencies {
+		const { refutes, random } = this.#dependencies;
+		const toBase = (input: BaseInput): void => this.#toBase(now, input);
+		// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only the user's function may accept primes.
+		const perform = (output: BaseOutput): void =>
+			output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
+		return { id: this.#options.id, now, memory: this.#userMemory, base: this.base, refutes, random, ...this.#keys.rules, toBase, perform };
 	}
 
 	// The base protocol
@@ -246,15 +256,22 @@ export class Node {
 				for (const peerLink of this.links.values()) peerLink.extendDeadline(now, output.forMs);
 				return;
 			case "runs":
-				if (output.routine === "evict") this.links.evict(now);
-				else if (output.routine === "catchUp") this.#catchUp(now);
-				return;
+				return this.#onRoutine(now, output.routine);
 			case "event":
 				this.#emit(output);
 				return this.#onBaseEvent(now, output);
 			default:
 				this.#emit(output);
 		}
+	}
+
+	#onRoutine(now: number, routine: Routine): void {
+		const { respond } = this.#dependencies;
+		const isUsers = isReplaced(respond, routine);
+		if (isUsers) runCustomRoutine(respond!, routine, this.#forUser(now));
+		// A user's evict routine alone decides when a peer has been silent for too long.
+		if (routine === "evict") this.links.evict(now, ({ peer }) => isUsers && peer !== null && this.base.peers.has(peer));
+		else if (routine === "catchUp") this.#catchUp(now);
 	}
 
 	/** Runs every 30 s by default. The search may have new evidence of who found the largest prime, so its signed announcements are compared again. */
@@ -349,6 +366,7 @@ export class Node {
 	/** Starts over without links, learned peers, claims or a largest prime. Keeps the message counter, the verified exponents and the penalty points. */
 	#reset(now: number): void {
 		this.#postponed = [];
+		this.#userMemory = {};
 		this.#toBase(now, { type: "reset" });
 		this.claims.clear();
 		this.#keys.reset();

@@ -1,5 +1,6 @@
-// The respond routine of the base protocol as a function that users can write themselves: what it is given, and what it can return. This file has only
-// types and imports nothing, because authors of such functions get it as `gimps-node/respond`.
+// The routines of the base protocol as functions that users can write themselves: what they are
+// given, and what they can return. This file has only types and imports nothing, because authors of
+// such functions get it as `gimps-node/respond`.
 
 /** A message of the base protocol. */
 export type Message = Probe | Prime;
@@ -26,7 +27,7 @@ interface Header {
 	readonly ttl: number;
 }
 
-/** The state of the node when the message arrives. */
+/** The state of the node when the function is called. */
 export interface State {
 	/** The node's id: its port, unless it was given another id. */
 	readonly id: number;
@@ -40,6 +41,14 @@ export interface State {
 	readonly msg_id: number;
 	/** Whether this message was remembered before, by its originator and msg_id, or is the node's own. */
 	readonly hasSeen: (message: Message) => boolean;
+	/** The current time in seconds. A simulation has a clock of its own. */
+	readonly now: number;
+	/** For each peer, when it was last heard from. Time in which this node slept does not count. */
+	readonly last_heard: Readonly<Record<number, number>>;
+	/** For the function's own data. Each node has one, which is empty for a new version of the file. */
+	readonly memory: Record<string, unknown>;
+	/** Returns a number from 0 up to, but not including, 1. It is seeded in a simulation. */
+	readonly random: () => number;
 }
 
 /** The actions are performed in order. */
@@ -53,5 +62,16 @@ export type Action =
 	/** Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest prime if no larger one is known. */
 	| { readonly do: "believe"; readonly exponent: number; readonly sender: number };
 
-/** A pure function: the same state and message always give the same actions. */
+/** Handles one message. The function gets a copy of the message, which it may change. */
 export type Respond = (state: State, message: Message) => readonly Action[];
+
+export type RoutineAction =
+	| Extract<Action, { readonly do: "send" }>
+	/** Removes a node from the peers, and closes the connection to it. */
+	| { readonly do: "evict"; readonly peer: number };
+
+/**
+ * Hard mode: a file may also export `send_pings_to_everyone`, which runs every 5 s, and
+ * `evict_stale_peers`, which runs every second. Each replaces the node's own routine.
+ */
+export type Routine = (state: State) => readonly RoutineAction[];

@@ -16,7 +16,18 @@ function write(name: string, text: string): string {
 	return file;
 }
 
-const state: State = { id: 5_001, peers: [5_002], biggest_prime: 3, biggest_prime_sender: 5_001, msg_id: 7, hasSeen: () => false };
+const state: State = {
+	id: 5_001,
+	peers: [5_002],
+	biggest_prime: 3,
+	biggest_prime_sender: 5_001,
+	msg_id: 7,
+	hasSeen: () => false,
+	now: 100,
+	last_heard: { 5_002: 99 },
+	memory: {},
+	random: Math.random,
+};
 const ping: Message = { msg_type: "PING", msg_id: 0, msg_forwarder: 5_002, msg_originator: 5_002, ttl: 0, data: null };
 const prime: Message = { msg_type: "PRIME", msg_id: 1, msg_forwarder: 5_002, msg_originator: 5_003, ttl: 2, data: 13 };
 
@@ -114,15 +125,19 @@ it("the same mistake is logged once, although the messages differ", () => {
 	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringContaining("bad-field data") }]);
 });
 
-it("a function that changes the message gets an error, and the message stays unchanged", () => {
-	const problems: object[] = [];
+it("a function may change its copy of the message", () => {
 	const changes: Respond = (_state, message) => {
-		(message as { ttl: number }).ttl -= 1;
-		return [{ do: "send", to: [5_002], message }];
+		Object.assign(message, { ttl: message.ttl - 1, msg_forwarder: 5_001 });
+		return [
+			{ do: "hear", peer: 5_002 },
+			{ do: "send", to: [5_004], message },
+		];
 	};
-	expect(guarded(changes, "mine.ts", (problem) => problems.push(problem))(state, prime)).toEqual([]);
-	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(/a message cannot be changed; send a changed copy/) }]);
-	expect(prime.ttl).toBe(2);
+	expect(guarded(changes, "mine.ts", () => {})(state, prime)).toEqual([
+		{ do: "hear", peer: 5_002 },
+		{ do: "send", to: [5_004], message: { ...prime, ttl: 1, msg_forwarder: 5_001 } },
+	]);
+	expect(prime).toMatchObject({ ttl: 2, msg_forwarder: 5_002 });
 });
 
 it("a function that never ends is stopped, and that is logged", () => {

@@ -23,6 +23,8 @@ export interface Dependencies {
 	/** The quick check: whether 2^exponent - 1 is obviously composite. It takes about a millisecond at most. */
 	readonly refutes: (exponent: number) => boolean;
 	readonly rules: Rules;
+	/** Whether the caller does the work of this routine itself, when it gets the output "runs". */
+	readonly isReplaced?: (routine: Routine) => boolean;
 }
 
 /** Who a message is from. BASE_RULES simply trust the ids in it, and ../keys.ts replaces them with rules that use signatures. */
@@ -72,6 +74,8 @@ export type Input =
 	| { readonly type: "linked"; readonly peer: number }
 	/** The last link to the peer has ended. */
 	| { readonly type: "unlinked"; readonly peer: number }
+	/** Evicts the peer now, for a caller that replaces the evict routine. */
+	| { readonly type: "evict"; readonly peer: number }
 	/** The search found the next Mersenne prime. */
 	| { readonly type: "found"; readonly exponent: number }
 	/** The search has ended. The next run of the generate routine starts it again. */

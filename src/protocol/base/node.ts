@@ -56,6 +56,8 @@ export class BaseNode {
 			case "linked":
 			case "unlinked":
 				return this.#setLinked(input.peer, input.type === "linked");
+			case "evict":
+				return this.#evictPeer(now, this.peers.get(input.peer));
 			case "found":
 				return this.#onFound(now, input.exponent);
 			case "search-ended":
@@ -78,6 +80,7 @@ export class BaseNode {
 	#run(now: number, routine: Routine, lateMs: number): void {
 		if (routine === "evict" && lateMs > SUSPENDED_MS) this.#extendDeadline(now, lateMs);
 		this.#emit({ type: "runs", routine });
+		if (this.#dependencies.isReplaced?.(routine) === true) return;
 		if (routine === "evict") this.#evict(now);
 		else if (routine === "ping") this.#ping();
 		else if (routine === "generate") this.#generate();
@@ -91,10 +94,13 @@ export class BaseNode {
 
 	/** Every second: evict peers that have been silent for more than 10 s. */
 	#evict(now: number): void {
-		for (const { id, lastSeenAt } of this.peers.stale(now, this.#options.timing.staleAfterMs)) {
-			this.peers.delete(id);
-			this.#emit(event("peer-evicted", { peer: id, silent_seconds: Math.round(now - lastSeenAt) / 1_000 }));
-		}
+		for (const peer of this.peers.stale(now, this.#options.timing.staleAfterMs)) this.#evictPeer(now, peer);
+	}
+
+	#evictPeer(now: number, peer: Peer | undefined): void {
+		if (peer === undefined) return;
+		this.peers.delete(peer.id);
+		this.#emit(event("peer-evicted", { peer: peer.id, silent_seconds: Math.round(now - peer.lastSeenAt) / 1_000 }));
 	}
 
 	/** Every 5 s: ping each connected peer. */

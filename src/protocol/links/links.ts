@@ -237,10 +237,11 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/** Closes silent links, and duplicate links whose time is up. Called each time the base protocol checks for silent peers. */
-	evict(now: number): void {
+	evict(now: number, isExempt: (link: PeerLink) => boolean): void {
 		this.#duplicates.closeExpired(now);
 		for (const link of this.values())
-			if (link.isSilent(now, this.#options.timing.staleAfterMs)) this.close(now, link, link.peer === null ? "silent" : "stale");
+			if (link.isSilent(now, this.#options.timing.staleAfterMs) && !isExempt(link))
+				this.close(now, link, link.peer === null ? "silent" : "stale");
 	}
 
 	/** Closes a link. Messages that still arrive on it are not read. */

@@ -38,6 +38,7 @@ export function simulateNetwork(respond: Respond): Trace {
 		const options = { id, firstMessageId: 1, primeTtl: 2, timing: TIMING_WITHOUT_REPEATS, searches: true, assumedAlive };
 		const base = new BaseNode(options, { random: random.next, refutes, rules: BASE_RULES });
 		const timer = new Timer(clock);
+		const memory = {};
 		/** Only the search with this id may report a prime, so incrementing it cancels the running search. */
 		let currentSearchId = 0;
 
@@ -79,7 +80,17 @@ export function simulateNetwork(respond: Respond): Trace {
 			clock.at(arrivesAt, () => receiver.receive(message));
 		};
 		const receive = (message: Message): void =>
-			runCustomRespond(respond, message, { id, base, refutes, ...BASE_RULES, toBase: feed, perform });
+			runCustomRespond(respond, message, {
+				id,
+				now: clock.now,
+				memory,
+				base,
+				refutes,
+				random: random.next,
+				...BASE_RULES,
+				toBase: feed,
+				perform,
+			});
 		const start = (): void => {
 			feed({ type: "start" });
 			for (const peer of assumedAlive) addPeer(peer);

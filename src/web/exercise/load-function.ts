@@ -1,6 +1,12 @@
-// Turns the code that a visitor wrote, in JavaScript or Python, into a callable function `respond`. Runs in a worker. Python is run by MicroPython.
-import type { Respond } from "../../protocol/respond.ts";
+// Turns the code that a visitor wrote, in JavaScript or Python, into callable functions. Runs in a
+// worker. In both languages the code's clock and randomness are those of the node that calls it, so
+// that a simulation is reproducible, and what it prints is collected for the page.
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import type { Respond, Routine, State } from "../../protocol/respond.ts";
+import { functionsOf } from "../../protocol/user-functions.ts";
+import { formatValue } from "../../protocol/valid-actions.ts";
 import { type MicroPython, Python } from "../../python/python-respond.ts";
+import { importText } from "./import-text.ts";
 
 export interface PythonFiles {
 	readonly script: Blob;
@@ -14,22 +20,53 @@ export interface Source {
 }
 
 export interface LoadedFunction {
-	readonly respond: Respond;
+	readonly respond: UserRespond;
 	/** The file name under which it appears in stack traces. */
 	readonly file: string;
+	/** Returns the lines that the code has printed since the last call of this function. */
+	readonly takePrinted: () => string[];
+	/** Runs the file again, so that all its variables are as new. Use the result from then on. */
+	readonly restart: () => Promise<LoadedFunction>;
 }
 
-/** Loads the code as a module, as Node does, so that the line numbers in errors are right. */
-async function loadModule(code: string): Promise<LoadedFunction> {
-	const url = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
-	try {
-		const module: Readonly<Record<string, unknown>> = await import(/* @vite-ignore */ url);
-		const respond = module["default"] ?? module["respond"];
-		if (typeof respond !== "function") throw new Error('there is no function: write "export default function respond(state, message)"');
-		return { respond: respond as Respond, file: url };
-	} finally {
-		URL.revokeObjectURL(url);
-	}
+/** Python could not be started. That is not the fault of the visitor's code. */
+export class InterpreterError extends Error {
+	override readonly name = "InterpreterError";
+}
+
+export const PYTHON_FILE = "respond.py";
+const JAVASCRIPT_FILE = "respond.js";
+/** A loop that prints must not fill the memory. Further lines are dropped. */
+const MAX_PRINTED_LINES = 100;
+const MAX_LINE_LENGTH = 1_000;
+/** Enough for the variables of 100 nodes. */
+const PYTHON_HEAP_BYTES = 16_777_216;
+
+const printed: string[] = [];
+const takePrinted = (): string[] => printed.splice(0);
+let python: Promise<Python> | undefined;
+
+/**
+ * Rejects if the code has a syntax error, throws while it is loaded, or defines no function.
+ * Calls `onHeartbeat` just before it runs the code.
+ */
+export async function loadFunction({ code, python: files }: Source, onHeartbeat = (): void => {}): Promise<LoadedFunction> {
+	const interpreter = files && (await (python ??= loadPython(files)));
+	onHeartbeat();
+	takePrinted();
+	if (interpreter === null) return loadJavaScript(code);
+	const restart = async (): Promise<LoadedFunction> => ({
+		respond: interpreter.load(code, PYTHON_FILE),
+		file: PYTHON_FILE,
+		takePrinted,
+		restart,
+	});
+	return restart();
+}
+
+/** Whether the code was stopped because it did not end. Only Python can do that without ending the worker. */
+export function isTimeout(error: unknown): boolean {
+	return error instanceof Error && error.name === "TimeoutError";
 }
 
 /** Returns the first line number in this file that the stack trace mentions; null if there is none. */
@@ -38,20 +75,57 @@ export function lineInStack(stack: string, file: string): number | null {
 	return line === undefined ? null : Number(line);
 }
 
-export const PYTHON_FILE = "respond.py";
-/** Enough for the variables of 100 nodes. */
-const PYTHON_HEAP_BYTES = 16_777_216;
-let python: Python | undefined;
+/** The line of the visitor's code at which loading or a call failed; null if the browser does not tell. */
+export function lineOfError(error: unknown): number | null {
+	if (!(error instanceof Error)) return null;
+	const { stack = "", lineNumber, line } = error as Error & { readonly lineNumber?: number; readonly line?: number };
+	// A syntax error has no stack. Firefox and WebKit give its line in a property of their own.
+	const syntaxLine = error instanceof SyntaxError ? (lineNumber ?? line) : undefined;
+	return lineInStack(stack, PYTHON_FILE) ?? lineInStack(stack, JAVASCRIPT_FILE) ?? syntaxLine ?? null;
+}
 
-/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. Calls `onReady` just before it runs the code. */
-export async function loadFunction({ code, python: files }: Source, onReady = (): void => {}): Promise<LoadedFunction> {
-	if (files !== null) python ??= await loadPython(files);
-	onReady();
-	return files === null ? loadModule(code) : { respond: python!.load(code, PYTHON_FILE), file: PYTHON_FILE };
+function print(line: string): void {
+	if (printed.length < MAX_PRINTED_LINES) printed.push(line.slice(0, MAX_LINE_LENGTH));
+}
+
+async function loadJavaScript(code: string): Promise<LoadedFunction> {
+	for (const method of ["log", "info", "debug", "warn", "error", "dir", "table"] as const)
+		console[method] = (...values: unknown[]) => print(values.map(formatPrinted).join(" "));
+	const functions = functionsOf(await importText(code, JAVASCRIPT_FILE));
+	const respond: Respond = (state, message) => asNode(state, () => functions(state, message));
+	const routines = Object.entries(functions.routines ?? {}).map(([name, routine]): [string, Routine] => [
+		name,
+		(state) => asNode(state, () => routine(state)),
+	]);
+	return {
+		respond: Object.assign(respond, { routines: Object.fromEntries(routines) }),
+		file: JAVASCRIPT_FILE,
+		takePrinted,
+		restart: () => loadJavaScript(code),
+	};
+}
+
+/** During the call, Math.random() and Date.now() are the node's. */
+function asNode<Result>(state: State, call: () => Result): Result {
+	const [random, now] = [Math.random, Date.now];
+	Math.random = state.random;
+	Date.now = () => Math.round(state.now * 1_000);
+	try {
+		return call();
+	} finally {
+		Math.random = random;
+		Date.now = now;
+	}
+}
+
+function formatPrinted(value: unknown): string {
+	if (value instanceof Set || value instanceof Map) return `${value.constructor.name} ${formatValue([...value])}`;
+	if (value instanceof Error || typeof value === "string" || typeof value === "number") return String(value);
+	return formatValue(value);
 }
 
 async function loadPython({ script, wasm }: PythonFiles): Promise<Python> {
 	const { loadMicroPython } = await import(/* @vite-ignore */ URL.createObjectURL(script));
-	const options = { url: URL.createObjectURL(wasm), heapsize: PYTHON_HEAP_BYTES, stdout: () => {} };
+	const options = { url: URL.createObjectURL(wasm), heapsize: PYTHON_HEAP_BYTES, stdout: print };
 	return new Python((await loadMicroPython(options)) as MicroPython);
 }

@@ -6,7 +6,7 @@ import { evicting, learning, meetingItself, returning } from "../../lab/judge/le
 import { gossiping, handingOver } from "../../lab/judge/levels/primes.ts";
 import { judgeFunction } from "../../lab/judge/simulated.ts";
 import type { Message, Respond } from "../../protocol/respond.ts";
-import { callRespond, explainError } from "../../protocol/valid-actions.ts";
+import { callRespond } from "../../protocol/valid-actions.ts";
 import { simulateNetwork } from "./base-network.ts";
 import { type LoadedFunction, lineInStack, loadFunction, PYTHON_FILE, type Source } from "./load-function.ts";
 import { type Grade, gradeOf, type Verdict, verdictsOf } from "./rules.ts";
@@ -126,7 +126,7 @@ function catchErrors(loaded: LoadedFunction, beforeCall: (message: Message) => v
 			const { message: reason = String(error), stack = "" } = error instanceof Error ? error : {};
 			const line = lineInStack(stack, loaded.file);
 			const known = errors.find((other) => other.line === line && other.messageType === message.msg_type);
-			if (known === undefined) errors.push({ reason: explainError(reason), line, messageType: message.msg_type, count: 1 });
+			if (known === undefined) errors.push({ reason, line, messageType: message.msg_type, count: 1 });
 			else known.count++;
 			return [];
 		}

@@ -1,6 +1,7 @@
 // The node of a student in a class: a complete node that handles messages with the student's function `respond`. It runs in a Web Worker, so that the page
 // (student-node.ts) can terminate it if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through the page to the
 // teacher's relay (src/lab/programs/relay.ts), and back.
+import { attempt } from "../../common/attempt.ts";
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import type { LinkEvent } from "../../lab/programs/messages.ts";
 import type { Handlers } from "../../node/driver.ts";
@@ -9,8 +10,8 @@ import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
-import type { Respond } from "../../protocol/respond.ts";
-import { callRespond } from "../../protocol/valid-actions.ts";
+import { replaceable } from "../../protocol/user-functions.ts";
+import { wrapCalls } from "../../protocol/valid-actions.ts";
 import { isKnownMersenne, failsQuickCheck } from "../../search/exponents.ts";
 import { loadFunction, type Source } from "../exercise/load-function.ts";
 import { clock, engine, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
@@ -38,24 +39,21 @@ const LINK_RANGE_SIZE = 2 ** 32;
 const sendToPage = (message: FromStudentNode): void => postMessage(message);
 /** For each open link, the node at its other end. */
 const openLinks = new Map<number, number>();
-let studentsFunction: Respond = () => [];
+const studentsFunctions = replaceable(() => []);
 
 addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
 	if (data.type === "start") start(data);
-	else if (data.type === "function") void loadFunction(data).then((loaded) => (studentsFunction = loaded.respond));
+	else if (data.type === "function") void load(data);
 	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
 	else if (data.type === "hangs up") onLinkClosed(data.link);
 	else if (openLinks.has(data.link)) feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
 });
 
-/** If the function throws, the message stays unanswered. The student usually sees the error in the exercise, which runs the same function. */
-const respond: Respond = (state, message) => {
-	try {
-		return callRespond(studentsFunction, state, message);
-	} catch {
-		return [];
-	}
-};
+/** A call that throws has no effect. The student usually sees the error in the exercise, which runs the same code. */
+async function load(source: Source): Promise<void> {
+	const { respond } = await loadFunction(source);
+	studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
+}
 
 function start({ id, caller, peers, kernel }: Start): void {
 	// The first heartbeat starts the page's watchdog, so it must be sent before the student's function can hang.
@@ -74,7 +72,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 			searchOptions: { key: "", from: 2, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 },
 		},
 		{
-			respond,
+			respond: studentsFunctions.respond,
 			random: Math.random,
 			refutes: failsQuickCheck,
 			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known primes.

@@ -1,0 +1,28 @@
+// Imports a JavaScript module from its source text, in a worker of any browser.
+
+let importCount = 0;
+let canImportBlobs: Promise<boolean> | undefined;
+
+/** Runs the module anew for each call. Stack traces name it `file`. */
+export async function importText(code: string, file: string): Promise<Readonly<Record<string, unknown>>> {
+	// The count makes each data: URL unique, since a browser runs a module only once for each URL.
+	const text = `${code}\n// ${++importCount}\n//# sourceURL=${file}`;
+	// In WebKit, a worker of a page that was opened from disk cannot import a blob: URL. A data: URL
+	// is only the fallback, because it takes more memory and served pages forbid it.
+	canImportBlobs ??= importBlob("").then(
+		() => true,
+		() => false,
+	);
+	return (await canImportBlobs)
+		? importBlob(text)
+		: import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(text)}`);
+}
+
+async function importBlob(text: string): Promise<Readonly<Record<string, unknown>>> {
+	const url = URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
+	try {
+		return await import(/* @vite-ignore */ url);
+	} finally {
+		URL.revokeObjectURL(url);
+	}
+}
