@@ -10,7 +10,7 @@ import { type Batch, recordsOf } from "../batch.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { MAX_TRUST_CHECK_MS } from "../limits.ts";
+import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
 import { Checks } from "./checks.ts";
@@ -151,6 +151,7 @@ export class Evidence {
 	#addFetchedResult(now: number, key: number, record: ResultRecord): void {
 		const { exponent } = record;
 		const { emit, isFactor } = this.#dependencies;
+		if (!isSharedResult(exponent, record.kind === "factor")) return;
 		if (record.kind === "factor" && !isFactor(exponent, record.factor)) {
 			emit(event("factor-refused", { key: this.#journalOf(key).key, exponent }));
 			return this.#reject(key, "false-factor", exponent);
@@ -175,12 +176,18 @@ export class Evidence {
 		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
 		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
 		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		const disputeKind = this.disputes.kindCausedBy(key, effect);
+		const disputeKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, effect);
 		// Other results, such as a repeated one, must not end a dispute: a liar could use them to cancel the check.
 		const isDecisive = key === OWN || effect.wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
 		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
 		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind)) this.#dependencies.emit(event("disputed", { exponent }));
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
+	}
+
+	/** False if the exponent is not prime or a factor is known, so that a test of it would be pointless. */
+	#needsResidue(exponent: number): boolean {
+		const state = this.knowledge.state(exponent);
+		return state !== "none" && state !== "refuted" && state !== "factored";
 	}
 
 	#onResolved(exponent: number): void {
@@ -281,7 +288,8 @@ export class Evidence {
 	}
 
 	/** Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal indexes in the records to key numbers. */
-	restoreRecords(now: number, records: PackedRecords, keyNumbers: Uint32Array): void {
+	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
+		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
 		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) => newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)));
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
@@ -290,11 +298,27 @@ export class Evidence {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
 			const kind = rows[row + 2];
-			if (key === NOBODY) continue;
+			if (key === NOBODY || kind === FACTOR || !this.trust.isUntrusted(key) || !this.#needsResidue(exponent)) continue;
 			this.#postponeIfUntrusted(now, key, exponent);
-			if (kind !== FACTOR) this.checks.sample(now, key, exponent);
+			this.checks.sample(now, key, exponent);
 		}
 		// No test has started yet, so the consequences can be discarded.
 		this.#takeConsequences();
 	}
+}
+
+/** Each node tests the small exponents itself, so it ignores the residues that others publish for them. Imported lists may contain their factors. */
+function isSharedResult(exponent: number, isFactor: boolean): boolean {
+	return isFactor || exponent >= MIN_SHARED_EXPONENT;
+}
+
+/** The stored records without those that this node ignored when it received them. */
+function sharedRows(rows: Uint32Array): Uint32Array {
+	const kept = new Uint32Array(rows.length);
+	let length = 0;
+	for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+		if (!isSharedResult(rows[row + 1]!, rows[row + 2] === FACTOR)) continue;
+		for (let field = 0; field < PACKED_NUMBERS; field++) kept[length++] = rows[row + field]!;
+	}
+	return kept.subarray(0, length);
 }
