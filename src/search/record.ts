@@ -187,7 +187,7 @@ function factorsIn(list: WireRecord): FactorRecord[] {
 		const isStepValid = index === 0 ? step === 0 : isCount(step) && step > 0;
 		if (!isStepValid || !/^[1-9]\d*$/.test(k) || k.length > MAX_FACTOR_DIGITS) break;
 		exponent += 2 * step;
-		if (exponent > lastExponentOf(list)) break;
+		if (exponent > Math.min(lastExponentOf(list), LARGEST_EXPONENT)) break;
 		factors.push({ kind: "factor", exponent, factor: String(2n * BigInt(k) * BigInt(exponent) + 1n), isListed: true });
 	}
 	return factors;
