@@ -45,6 +45,9 @@ export const SCHEMA_VERSION = MIGRATIONS.length;
 /** The name under which each of these fields of StoredState is stored in the table "notes". */
 export const NOTES = { lostKey: "lost-ledger", givenUpKey: "given-up-key", standing: "standing", unwritten: "unwritten" } as const;
 
+/** A note whose name is this prefix and a key says that the key is rejected, whether or not the note "standing" lists it. */
+export const REJECTED_PREFIX = "rejected ";
+
 /** 0 for an empty database. */
 export function versionOf(database: DatabaseSync): number {
 	return query<[number]>(database, "PRAGMA user_version")[0]![0];
@@ -94,8 +97,10 @@ export function readSmallTables(
 	};
 	const notes = new Map(readRows("notes").map(([name, text]) => [name, String(text)]));
 	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing)) ?? {}) as Partial<StoredState["standing"]>;
+	const rejected = [...notes.keys()].map(String).filter((name) => name.startsWith(REJECTED_PREFIX));
+	const allWrong = new Set([...wrong, ...rejected.map((name) => name.slice(REJECTED_PREFIX.length))]);
 	return {
-		standing: { known, wrong },
+		standing: { known: known.filter((key) => !allWrong.has(key)), wrong: [...allWrong] },
 		unwritten: (parseJson("notes", notes.get(NOTES.unwritten)) ?? []) as readonly WireRecord[],
 		lostKey: notes.get(NOTES.lostKey) ?? "",
 		givenUpKey: notes.get(NOTES.givenUpKey) ?? "",

@@ -8,7 +8,7 @@ import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts"
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packRecord, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
 import { type Change, StorageError } from "./types.ts";
-import { NOTES, SCHEMA_VERSION } from "./schema.ts";
+import { NOTES, REJECTED_PREFIX, SCHEMA_VERSION } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { query, rowByRow } from "./sqlite.ts";
 
@@ -147,6 +147,7 @@ export class Store {
 		for (const { address, id } of change.peers ?? [])
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
 		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
+		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
 		if (change.isJournalRecovered === true) for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
 		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);
@@ -176,6 +177,7 @@ export class Store {
 		this.#query("DELETE FROM pages WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
 		this.#query("DELETE FROM forks WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
 		this.#query("DELETE FROM journals WHERE key = ?", key);
+		this.#query("DELETE FROM notes WHERE name = ?", REJECTED_PREFIX + key);
 	}
 
 	#findJournal(key: string): [id: number, lastSeq: number] | undefined {

@@ -229,6 +229,8 @@ export interface SearchChange {
 	readonly lease?: StoredLease;
 	/** The trusted keys and the rejected keys. */
 	readonly standing?: Pick<RestoredSearch, "known" | "wrong">;
+	/** Adds one key to the rejected ones, until its journal is deleted. */
+	readonly rejectedKey?: string;
 }
 
 // Events, for the log and the statistics

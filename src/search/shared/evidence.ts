@@ -229,6 +229,9 @@ export class Evidence {
 		for (const other of noLongerTrusted) this.knowledge.setTrusted(other, false);
 		this.knowledge.reject(key);
 		this.#copyTrustToJournals([key, ...noLongerTrusted]);
+		// Stored factors are not verified again, so the rejection must be stored before the batch with the false one.
+		this.#dependencies.emit({ type: "store", change: { rejectedKey: this.#journalOf(key).key }, isDurable: false });
+		if (noLongerTrusted.length > 1 && this.#dependencies.options.workers > 0) this.storeTrust();
 		this.checks.forget(key);
 		this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 		this.#consequences.rejected.push(key);
