@@ -13,7 +13,7 @@ import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
-import { Checks } from "./checks.ts";
+import { type CheckReason, Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type PartDependencies, type TestKind } from "./events.ts";
 import { Postponed } from "./postponed.ts";
@@ -29,7 +29,7 @@ export class Consequences {
 	/** Keys that have become trusted, and keys that were rejected. */
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
-	/** Primes that this node has verified. isFound: no other journal claims the prime, and the test was not the check of a claim. */
+	/** Primes that this node has verified. isFound: the test was not the check of another key's claim. */
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
 	/** How many of the results were new to this node. A fetched result counts only if there was no other to compare it with. */
 	newResults = 0;
@@ -73,6 +73,14 @@ export class Evidence {
 		return state !== "open" && state !== "disputed";
 	}
 
+	/** Another key that calls the exponent a prime and is not rejected, preferably a trusted one. */
+	claimantOf(exponent: number): string | undefined {
+		const claims = this.knowledge.records(exponent).filter(({ kind, res64 }) => isResidueOfPrime(kind, res64));
+		const keys = claims.map(({ key }) => key).filter((key) => key !== OWN && !this.trust.isRejected(key));
+		const key = keys.find((each) => this.trust.isTrusted(each)) ?? keys[0];
+		return key === undefined ? undefined : this.#journalOf(key).key;
+	}
+
 	/** The kind of test that gives a residue comparable with those of other keys; undefined if they have none. */
 	kindToCheck(exponent: number): TestKind | undefined {
 		const records = this.knowledge.records(exponent).filter(({ key }) => key !== OWN);
@@ -95,11 +103,12 @@ export class Evidence {
 		return this.#takeConsequences();
 	}
 
-	/** Adds the result of a test of this node, and publishes it if it is new. isPrimeCheck: the test was run because somebody had claimed a prime. */
-	onTested(now: number, result: ResultRecord & { readonly proof?: Proof }, isPrimeCheck: boolean): Consequences {
+	/** Adds the result of a test of this node, and publishes it if it is new. `reason` is why the test was run. */
+	onTested(now: number, result: ResultRecord & { readonly proof?: Proof }, reason: CheckReason | "own-block"): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
-		const isClaimed = this.knowledge.records(exponent).some(({ key, kind, res64 }) => key !== OWN && isResidueOfPrime(kind, res64));
+		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node that came to the exponent in its own search.
+		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
 		if (isRepeated) this.#rejectContradictingKeys(exponent, result.kind);
 		else {
@@ -107,7 +116,7 @@ export class Evidence {
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
 		}
-		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: !isPrimeCheck && !isClaimed });
+		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound });
 		return this.#takeConsequences();
 	}
 

@@ -319,7 +319,7 @@ export class SharedSearch {
 		if (reason === undefined) return;
 		this.scheduler.own.yieldedBlock = undefined;
 		this.scheduler.own.onResolved(now, exponent);
-		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason === "prime");
+		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
 		this.#apply(now, consequences);
 		const proof = outcome.kind === "factor" ? undefined : outcome.proof;
 		if (proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, proof);
@@ -329,7 +329,7 @@ export class SharedSearch {
 	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
 		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
 		this.tests.onClaimTestEnded(exponent, isUsed);
-		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, true));
+		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, "prime"));
 	}
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
