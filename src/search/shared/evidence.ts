@@ -289,11 +289,13 @@ export class Evidence {
 			this.knowledge.reject(key);
 		}
 		this.#copyTrustToJournals(rejected);
-		this.trustUnchecked(trusted);
+		if (this.#dependencies.options.workers === 0) this.trustUnchecked(trusted);
+		for (const key of trusted) if (this.trust.restore(key)) this.knowledge.setTrusted(key, true);
+		this.#copyTrustToJournals(trusted);
 		this.trust.isDirty = false;
 	}
 
-	/** Trusts keys without checking their results: those that were trusted before a restart, and all keys if this node runs no tests. */
+	/** Trusts keys without checking their results, as a node does with all keys if it runs no tests. */
 	trustUnchecked(keys: readonly number[]): void {
 		for (const key of keys) if (this.trust.trustUnchecked(key)) this.knowledge.setTrusted(key, true);
 		this.#copyTrustToJournals(keys);

@@ -7,8 +7,20 @@ import type { TrustLevel } from "./events.ts";
 /** The number of this node's own key. */
 export const OWN = 0;
 
+/**
+ * Keys and agreements among them cost nothing, and published residues can be copied. Only a result that this node checks afterwards shows real work. So a
+ * node trusts this many keys, and KEYS_PER_CHECK more for each such check. A newcomer to a network of 4,000 nodes thus needs 125 checks.
+ */
+const KEYS_WITHOUT_CHECK = 16;
+const KEYS_PER_CHECK = 32;
+
 export class Trust {
-	readonly #levels = new Map<number, TrustLevel>([[OWN, "trusted"]]);
+	#trusted = new Set([OWN]);
+	readonly #rejected = new Set<number>();
+	/** Keys with enough confirmations for which there is no room. */
+	readonly #waiting = new Set<number>();
+	/** The exponents for which a test of this node has confirmed an earlier result of another key. */
+	readonly #checkedExponents = new Set<number>();
 	/** The keys that are trusted without confirmations: this node's own, and those passed to trustUnchecked(). */
 	readonly #roots = new Set([OWN]);
 	/** For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the same residue. */
@@ -17,7 +29,8 @@ export class Trust {
 	isDirty = false;
 
 	levelOf(key: number): TrustLevel {
-		return this.#levels.get(key) ?? "untrusted";
+		if (this.#rejected.has(key)) return "rejected";
+		return this.#trusted.has(key) ? "trusted" : "untrusted";
 	}
 
 	isTrusted(key: number): boolean {
@@ -34,15 +47,20 @@ export class Trust {
 	}
 
 	get trustedKeys(): number[] {
-		return [...this.#levels.keys()].filter((key) => key !== OWN && this.isTrusted(key));
+		return [...this.#trusted].filter((key) => key !== OWN);
 	}
 
 	get rejectedKeys(): number[] {
-		return [...this.#levels.keys()].filter((key) => this.isRejected(key));
+		return [...this.#rejected];
 	}
 
-	/** For how many different exponents trusted keys have confirmed the key's result. Stops counting once there are enough. */
+	/** For how many different exponents trusted keys have confirmed the key's result. A key that waits for room always needs one more check. */
 	confirmed(key: number): number {
+		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.#countConfirmations(key);
+	}
+
+	/** Stops counting once there are enough. */
+	#countConfirmations(key: number): number {
 		const confirmed = new Set<number>();
 		for (const [other, exponents] of this.#agreements.get(key) ?? []) {
 			if (this.isTrusted(other)) for (const exponent of exponents) confirmed.add(exponent);
@@ -51,13 +69,15 @@ export class Trust {
 		return confirmed.size;
 	}
 
-	/** Records that two keys published the same residue for the exponent. Returns the keys that become trusted as a result. */
-	addAgreement(a: number, b: number, exponent: number): number[] {
-		const exponents = this.#agreementsOf(a).get(b) ?? [];
+	/** Records that the key `later` has repeated the residue of the key `earlier` for the exponent. Returns the keys that become trusted as a result. */
+	addAgreement(later: number, earlier: number, exponent: number): number[] {
+		const exponents = this.#agreementsOf(later).get(earlier) ?? [];
 		if (exponents.length < CONFIRMATIONS_FOR_TRUST && !exponents.includes(exponent)) exponents.push(exponent);
-		this.#agreementsOf(a).set(b, exponents);
-		this.#agreementsOf(b).set(a, exponents);
-		return [...this.#trustIfConfirmed(a), ...this.#trustIfConfirmed(b)];
+		this.#agreementsOf(later).set(earlier, exponents);
+		this.#agreementsOf(earlier).set(later, exponents);
+		if (later !== OWN || this.#checkedExponents.has(exponent)) return this.#trustConfirmed([later, earlier]);
+		this.#checkedExponents.add(exponent);
+		return this.#trustConfirmed([earlier, ...this.#waiting]);
 	}
 
 	#agreementsOf(key: number): Map<number, number[]> {
@@ -65,37 +85,59 @@ export class Trust {
 		return this.#agreements.get(key)!;
 	}
 
-	/** Trusts the key if it has enough confirmations, and then, recursively, the keys that agree with it. Returns all newly trusted keys. */
-	#trustIfConfirmed(key: number): number[] {
-		if (!this.isUntrusted(key) || this.confirmed(key) < CONFIRMATIONS_FOR_TRUST) return [];
-		this.#levels.set(key, "trusted");
-		this.isDirty = true;
-		return [key, ...[...this.#agreementsOf(key).keys()].flatMap((other) => this.#trustIfConfirmed(other))];
+	/** Trusts those of the keys that have enough confirmations, and then, breadth first, the keys that agree with them. Returns all newly trusted keys. */
+	#trustConfirmed(keys: readonly number[], hasRoomFor: (key: number) => boolean = () => this.#hasRoom): number[] {
+		const trusted: number[] = [];
+		const queue = [...keys];
+		for (const key of queue) {
+			this.#waiting.delete(key);
+			if (!this.isUntrusted(key) || this.#countConfirmations(key) < CONFIRMATIONS_FOR_TRUST) continue;
+			if (!hasRoomFor(key)) {
+				this.#waiting.add(key);
+				continue;
+			}
+			this.#trusted.add(key);
+			this.isDirty = true;
+			trusted.push(key);
+			for (const other of this.#agreementsOf(key).keys()) queue.push(other);
+		}
+		return trusted;
 	}
 
-	/** Trusts a key without confirmations, for example because it was trusted before a restart. Returns false if it is rejected. */
+	get #hasRoom(): boolean {
+		return this.#trusted.size - this.#roots.size < KEYS_WITHOUT_CHECK + KEYS_PER_CHECK * this.#checkedExponents.size;
+	}
+
+	/** Trusts a key without confirmations, until it is rejected itself. Returns false if it is rejected already. */
 	trustUnchecked(key: number): boolean {
-		if (this.isRejected(key)) return false;
-		this.#roots.add(key);
-		this.#levels.set(key, "trusted");
-		return true;
+		if (this.restore(key)) this.#roots.add(key);
+		return this.isTrusted(key);
 	}
 
-	/** Rejects the key, and rebuilds the web of trust from its roots. Returns the keys that were trusted before and no longer are. */
+	/** Trusts a key that was trusted before a restart. As before, that depends on the keys that confirmed it. Returns false if it is rejected. */
+	restore(key: number): boolean {
+		if (!this.isRejected(key)) this.#trusted.add(key);
+		return this.isTrusted(key);
+	}
+
+	/** Rejects the key. If it was trusted, rebuilds the web of trust from its roots. Returns the keys that were trusted before and no longer are. */
 	reject(key: number): number[] {
 		if (key === OWN || this.isRejected(key)) return [];
-		const trustedBefore = this.trustedKeys;
-		for (const other of trustedBefore) this.#levels.delete(other);
-		this.#levels.set(key, "rejected");
-		this.#roots.delete(key);
+		this.#rejected.add(key);
+		this.#waiting.delete(key);
 		this.isDirty = true;
-		for (const root of this.#roots) this.#levels.set(root, "trusted");
-		for (const root of this.#roots) for (const other of this.#agreementsOf(root).keys()) this.#trustIfConfirmed(other);
-		return trustedBefore.filter((other) => !this.isTrusted(other));
+		if (!this.#trusted.has(key)) return [];
+		const trustedBefore = this.#trusted;
+		this.#roots.delete(key);
+		this.#trusted = new Set(this.#roots);
+		this.#trustConfirmed([...trustedBefore], (other) => trustedBefore.has(other));
+		return [...trustedBefore].filter((other) => !this.isTrusted(other));
 	}
 
+	/** The key must not be trusted. */
 	forget(key: number): void {
-		this.#levels.delete(key);
+		this.#rejected.delete(key);
+		this.#waiting.delete(key);
 		this.isDirty = true;
 		for (const other of this.#agreementsOf(key).keys()) this.#agreementsOf(other).delete(key);
 		this.#agreements.delete(key);
