@@ -138,7 +138,7 @@ function swapInNewDatabase(path: string): string {
 }
 
 /** Reads the end of each journal, and the small tables (see schema.ts). Throws StorageError if they are damaged, before a write builds on them. */
-function readState(database: DatabaseSync): StoredState {
+export function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
 	const sql = `SELECT j.key, j.seq, j.hash, j.bytes, p.text FROM journals j
 		LEFT JOIN pages p ON p.journal = j.id AND p.seq = j.seq WHERE j.seq > 0 ORDER BY j.id`;

@@ -145,6 +145,7 @@ export class BrowserStorage {
 			...notes,
 			// `standing` holds the new `known` and `wrong`, if they have changed.
 			...change.standing,
+			...(change.rejectedKey !== undefined && { wrong: [...notes.wrong, change.rejectedKey] }),
 			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
 			lease: change.lease ?? notes.lease,
 			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
