@@ -1,5 +1,6 @@
 // The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and prints the report on stdout. The checks are grouped into
 // levels of increasing difficulty. The exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
+import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../config/options.ts";
 import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
@@ -9,7 +10,7 @@ import type { Entry } from "../lab/judge/conversation.ts";
 import type { Outcome } from "../lab/judge/trial.ts";
 import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
-import { chooseStyle, createPaint, sanitize } from "./terminal/style.ts";
+import { chooseStyle, createPaint } from "./terminal/style.ts";
 import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
 import { untilInterrupted } from "./shutdown.ts";
 

@@ -3,13 +3,14 @@
 //
 //   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
 import stringWidth from "string-width";
+import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
 import type { Find } from "../../http/finds.ts";
 import { duration, plural } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
 import { formatEvent, timeOfDay } from "./log-sentences.ts";
 import { pad, type Size, truncate } from "./screen.ts";
-import { type Paint, sanitize } from "./style.ts";
+import type { Paint } from "./style.ts";
 
 /** A node of the cluster. Its `pid` is null while it is not running. */
 export interface Member extends ClusterNode {

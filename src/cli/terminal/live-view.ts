@@ -1,5 +1,6 @@
 // The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes, the primes that they find and their logs, and redraws
 // the screen whenever one of them changes. cluster-picture.ts does the layout.
+import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
@@ -9,7 +10,7 @@ import { defaultName } from "../../common/node-names.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "./cluster-picture.ts";
 import { EventLog } from "./event-log.ts";
 import { parseRecord } from "./log-sentences.ts";
-import { sanitize, type Paint } from "./style.ts";
+import type { Paint } from "./style.ts";
 import { openScreen } from "./screen.ts";
 
 /** The picture shows countdowns, so it is also redrawn when nothing has happened. */

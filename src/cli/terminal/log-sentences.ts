@@ -1,8 +1,9 @@
 // Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of daemon/reports/log-lines.ts. For example,
 // {"node":5001,"msg":"prime found","exponent":13,...} becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
+import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { LOG_LINES, shortKey, type Tone } from "../../daemon/reports/log-lines.ts";
-import { type Paint, sanitize } from "./style.ts";
+import type { Paint } from "./style.ts";
 
 export interface LogRecord {
 	readonly level: string;

@@ -1,8 +1,7 @@
 // Decides how output is shown: as JSON for programs, or as text for users, with or without colours. Also defines the colours.
 import { styleText } from "node:util";
+import type { LOG_FORMATS } from "../../config/options.ts";
 import { processStat } from "../../platform/process-stat.ts";
-
-export const LOG_FORMATS = ["json", "pretty"] as const;
 
 interface Output {
 	readonly isTerminal: boolean;
@@ -51,9 +50,4 @@ export function createPaint(hasColours: boolean) {
 		dim: styled("dim"),
 		green: styled("green"),
 	};
-}
-
-/** Replaces control characters, so that text from a peer cannot control the terminal. */
-export function sanitize(text: string): string {
-	return text.replaceAll(/[\p{Cc}\p{Cf}]/gu, "?");
 }
