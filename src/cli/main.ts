@@ -1,6 +1,7 @@
 // The entry point of the command line: parses the arguments with yargs, runs the command, and turns expected errors into one-line messages.
 // Results, logs and the help go to stdout; progress and errors go to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted before a result.
 import type { Argv } from "yargs";
+import { excerpt } from "../common/printable-name.ts";
 import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
@@ -12,6 +13,8 @@ import { installProcessHandlers } from "./shutdown.ts";
 type Parsed = Extract<Argv["parsed"], object>;
 
 const MAX_HELP_COLUMNS = 110;
+/** A message may quote an input of any length. */
+const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 /** The names of errors whose messages are written for users. They are printed without a stack trace. */
 const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
@@ -33,7 +36,7 @@ const commandArg = extractCommand();
 
 // 2. Configure the parser.
 const parser = commands
-	.reduce((all, { addTo }) => addTo(all), yargs([...commandArg, ...args.map(normalizeOption), ...foreignArgs]))
+	.reduce((all, { addTo }) => addTo(all), yargs([...commandArg, ...args.map(normalizeArgument), ...foreignArgs]))
 	.scriptName("gimps-node")
 	.usage("$0: a peer-to-peer search for Mersenne primes")
 	.command(
@@ -61,6 +64,7 @@ const parser = commands
 
 // 3. Parse the arguments, and run the command.
 try {
+	refuseLongDashes();
 	await parseCommand()?.();
 } catch (error) {
 	if (!(error instanceof Error)) throw error;
@@ -72,7 +76,7 @@ try {
 		.replaceAll(/\p{Cc}+/gu, " ")
 		.replace(/^Not enough non-option arguments.*/, "the command needs another argument")
 		.replace(/^Not enough arguments following: (.*)/, "--$1 needs a value");
-	process.stderr.write(`gimps-node: ${message}${isUsageError ? `; see ${help}` : ""}\n`);
+	process.stderr.write(`gimps-node: ${excerpt(message, MAX_MESSAGE_LENGTH)}${isUsageError ? `; see ${help}` : ""}\n`);
 	process.exitCode = isUsageError ? 2 : 1;
 }
 // Exiting explicitly saves the time that Node would need to free its heap.
@@ -95,7 +99,6 @@ function guessCommand(): string | undefined {
 
 /** Removes the command, the first argument that is not part of an option, from `args`. Returns [command], or [] if there is none. */
 function extractCommand(): string[] {
-	const takesValue = (arg = ""): boolean => options.some(([name, { isFlag }]) => !isFlag && name === toKebabCase(arg.slice(2)));
 	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
 }
@@ -111,8 +114,23 @@ function parseCommand(): ParsedCommand | undefined {
 	}
 }
 
-/** Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. */
-function normalizeOption(arg: string): string {
+/** Chat programs and word processors replace -- by a long dash. The value of an option may begin with one. */
+function refuseLongDashes(): void {
+	for (const [index, arg] of args.entries()) {
+		const name = /^-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]?([a-z][\w\u2010-\u2015\u2212-]*|)(=|$)/i.exec(arg)?.[1];
+		if (name === undefined || takesValue(args[index - 1])) continue;
+		const meant = name.length === 1 ? `-${name}` : `--${name.replaceAll(/[\u2010-\u2015\u2212]/g, "-")}`;
+		throw new UsageError(`${arg} has a long dash, as chat programs write it: type ${meant} with the minus key`);
+	}
+}
+
+function takesValue(arg = ""): boolean {
+	return options.some(([name, { isFlag }]) => !isFlag && arg.startsWith("--") && name === toKebabCase(arg.slice(2)));
+}
+
+/** Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the file "-", which yargs would drop. */
+function normalizeArgument(arg: string): string {
+	if (arg === "-" && commandArg[0] === "known") return "/dev/stdin";
 	const [, name, value = ""] = /^--([a-z]+[A-Z]\w*)(=.*)?$/s.exec(arg) ?? [];
 	return name !== undefined && optionNames.includes(toKebabCase(name)) ? `--${toKebabCase(name)}${value}` : arg;
 }

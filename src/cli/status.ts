@@ -2,11 +2,14 @@
 // an older release or another program, are shown as "?". For a folder of `gimps-node work`, it prints the progress there instead (work/folder-report.ts).
 import { setTimeout as sleep } from "node:timers/promises";
 import stringWidth from "string-width";
+import { attempt } from "../common/attempt.ts";
+import { excerpt, sanitize } from "../common/printable-name.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoot } from "../config/values.ts";
 import { readState, type ShownSearch, type ShownState } from "../http/reading.ts";
+import { fieldsOf, textOf } from "../http/schema.ts";
 import { duration } from "./terminal/format.ts";
-import { canUseFullScreen, sanitize } from "./terminal/style.ts";
+import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen, pad } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
 import { CommandError, onStopSignal } from "./shutdown.ts";
@@ -15,6 +18,9 @@ import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 /** Longer than a dashboard waits for a node that does not answer, so that the other nodes are still shown. */
 const ANSWER_TIMEOUT_MS = 8_000;
 const WATCH_INTERVAL_MS = 2_000;
+/** The state of a node has about 10 KB. */
+const MAX_ANSWER_BYTES = 16 * 1_048_576;
+const MAX_NODES = 1_000;
 
 /** "largest" is the node's largest prime, "frontier" the lowest unresolved exponent, and "twice" the share of the node's tests that checked a result. */
 const COLUMNS = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
@@ -94,26 +100,44 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 
 /** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
 async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
-	const single = await fetchJson<unknown>(`${root}/state`);
+	const single = await fetchJson(`${root}/state`);
 	if (single !== null) return { states: [single], silent: [] };
-	const nodes = (await fetchJson<readonly { id: number | null; url: string }[]>(`${root}/nodes`)) ?? [];
-	const answers = await Promise.all(nodes.map(async ({ id }) => (id === null ? null : fetchJson<unknown>(`${root}/${id}/state`))));
+	const list = (await fetchJson(`${root}/nodes`, true)) ?? [];
+	const nodes = (list as readonly unknown[]).slice(0, MAX_NODES).map((node) => {
+		const { id, url } = fieldsOf(node);
+		return { id: typeof id === "number" ? id : null, url: excerpt(textOf(url)) };
+	});
+	const answers = await Promise.all(nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))));
 	const states = answers.filter((state) => state !== null);
 	if (states.length === 0) throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 
-/** Returns the JSON at a URL, or null if the server answers with an error status such as 404. */
-async function fetchJson<T>(url: string): Promise<T | null> {
+/** Returns the JSON object or list at a URL, or null if the server answers with an error status such as 404. */
+async function fetchJson(url: string, isList = false): Promise<object | null> {
+	const { origin } = new URL(url);
+	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
+	const chunks: Uint8Array[] = [];
+	let bytes = 0;
 	try {
 		const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
-		return response.ok ? ((await response.json()) as T) : null;
+		if (!response.ok) return null;
+		for await (const chunk of response.body ?? []) {
+			if ((bytes += chunk.length) > MAX_ANSWER_BYTES) break;
+			chunks.push(chunk);
+		}
 	} catch (error) {
 		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
-		throw new CommandError(
-			`nothing answers at ${new URL(url).origin} (${cause}): start a cluster, or a node with --http PORT, and give its HTTP port with --http`,
-		);
+		throw new CommandError(`nothing answers at ${origin} (${cause}): ${remedy}`);
 	}
+	const value = attempt((): unknown => {
+		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
+		// Throws if the value is nested too deeply to be printed.
+		JSON.stringify(parsed, null, 1);
+		return parsed;
+	}, null);
+	if (typeof value === "object" && value !== null && Array.isArray(value) === isList) return value;
+	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
 }
 
 /** Returns a row for each node, followed by the progress of the whole search. reports: the nodes' answers, not yet validated. */
@@ -123,7 +147,7 @@ function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const widths = COLUMNS.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
 	const shown = columnsThatFit(widths, maxWidth);
 	const lines = rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
-	return [...lines, ...searchSummary(states), ...linkLines(states)].map((line) => `${line.trimEnd()}\n`).join("");
+	return [...lines, ...searchSummary(states).map(sanitize), ...linkLines(states)].map((line) => `${line.trimEnd()}\n`).join("");
 }
 
 function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {

@@ -1,5 +1,6 @@
 // Reads the options of a command, as described by a table such as those in options.ts. Each option is taken from the first source that has it: the command
 // line, the environment, the config file, or the table's default. A bad value causes a UsageError that says what is wrong and what to give instead.
+import { excerpt } from "../common/printable-name.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import * as parse from "./values.ts";
 
@@ -86,7 +87,7 @@ export function parseOption<T>(read: (text: string) => T, { source, text }: Opti
 	try {
 		return read(text);
 	} catch (error) {
-		throw new UsageError(`${source}: ${error instanceof Error ? error.message : String(error)}, not "${text}"`);
+		throw new UsageError(`${source}: ${error instanceof Error ? error.message : String(error)}, not "${excerpt(text)}"`);
 	}
 }
 
@@ -108,12 +109,16 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 	}
 	if (typeof value !== "object" || value === null || Array.isArray(value))
 		throw new UsageError(`--config: ${path} must hold one JSON object, such as {"port": 5001}`);
-	const unknown = Object.keys(value).find((name) => !(name in table) || name === "config");
+	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
 	if (unknown !== undefined) {
 		const suggestion = closestMatch(toKebabCase(unknown), Object.keys(table));
 		const hint = suggestion === undefined ? "" : ` (did you mean "${suggestion}"?)`;
-		throw new UsageError(`--config: ${path} holds "${unknown}", which is not an option here${hint}`);
+		throw new UsageError(`--config: ${path} holds "${excerpt(unknown)}", which is not an option here${hint}`);
 	}
+	const isNested = (option: unknown): boolean => [option].flat().some((item) => typeof item === "object" && item !== null);
+	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
+	if (nested !== undefined)
+		throw new UsageError(`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`);
 	// Programs that generate config files often write null for options that are not set.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option) ?? ""]));

@@ -1,12 +1,16 @@
 // Parsers for the values of options, which the option tables refer to. A parser takes a text and returns the value. For a bad text it throws an Error
 // such as "must be a number from 0 to 1", to which reading.ts adds the name of the option. Functions such as integer(min, max) create a parser.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
 import { printableName } from "../common/printable-name.ts";
 import { encodingOf } from "../common/text-encoding.ts";
 import { type NetworkKey, parseNetworkKey } from "../net/network-key.ts";
 import { explainFileError } from "../platform/file-error.ts";
+import { readLimitedSync } from "../platform/retrying-files.ts";
+
+/** The limit for config and key files, which have a few hundred bytes. */
+const MAX_FILE_MIB = 1;
 
 function number(pattern: RegExp, min: number, max: number, description: string): (text: string) => number {
 	return (text) => {
@@ -144,7 +148,7 @@ export function networkKey(file: string): NetworkKey {
 
 /** Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a byte-order mark, or else Windows-1252. */
 export function readTextFile(file: string): string {
-	const bytes = readFileSync(file);
+	const bytes = readLimitedSync(file, MAX_FILE_MIB);
 	try {
 		return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
 	} catch {

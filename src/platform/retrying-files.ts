@@ -13,13 +13,36 @@ const readBytesSync = (path: string) => fs.readFileSync(path);
 const readBytes = (path: string) => promises.readFile(path);
 
 export const readFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readBytesSync) : readBytesSync);
+/** Reads a file that a user has named. Fails with EFBIG beyond `maxMib`, also on a device that never ends. */
+export const readLimitedSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readUpTo) : readUpTo);
 export const writeFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync);
+export const openSync = IS_WINDOWS ? withRetriesSync(fs.openSync) : fs.openSync;
 export const renameSync = IS_WINDOWS ? withRetriesSync(fs.renameSync) : fs.renameSync;
 export const rmSync = IS_WINDOWS ? withRetriesSync(fs.rmSync) : fs.rmSync;
 export const open = IS_WINDOWS ? withRetries(promises.open) : promises.open;
 export const readFile = IS_WINDOWS ? withRetries(readBytes) : readBytes;
 export const rename = IS_WINDOWS ? withRetries(promises.rename) : promises.rename;
 export const rm = IS_WINDOWS ? withRetries(promises.rm) : promises.rm;
+
+function readUpTo(path: string, maxMib: number): Buffer {
+	const file = fs.openSync(path, "r");
+	try {
+		const chunks: Buffer[] = [];
+		// Pipes and devices have no size, so their bytes are counted as they come.
+		const { size } = fs.fstatSync(file);
+		for (let total = 0; Math.max(size, total) <= maxMib * 1_048_576;) {
+			const chunk = Buffer.allocUnsafe(Math.max(size - total, 65_536));
+			const count = fs.readSync(file, chunk);
+			if (count === 0) return Buffer.concat(chunks);
+			chunks.push(chunk.subarray(0, count));
+			total += count;
+		}
+		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
+		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read" });
+	} finally {
+		fs.closeSync(file);
+	}
+}
 
 /** Returns a function that repeats the action while its file is locked. After the timeout it throws the last error. */
 export function withRetries<Args extends unknown[], Result>(action: (...args: Args) => Promise<Result>) {
