@@ -61,6 +61,8 @@ type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly f
 
 /** A first LL test is always repeated later, so a factor saves two tests. */
 const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
+/** Assignments have about 70 characters, and a few hundred with known factors. */
+const MAX_LINE_LENGTH = 4_000;
 /** The length of the longest test. No certificate needs more. */
 const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
 /** Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS". */
@@ -92,6 +94,8 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
 
 /** Returns undefined for a comment. An assignment that is indented or in quotes is refused instead, so that the user notices it. */
 export function parseLine(line: string): Assignment | Refusal | undefined {
+	if (line.length > MAX_LINE_LENGTH)
+		return NOT_A_COMMENT.test(line.slice(0, 100)) ? new Refusal(`it is longer than ${MAX_LINE_LENGTH} characters`) : undefined;
 	const text = line.normalize("NFKC").replace(DASHES, "-");
 	if (!NOT_A_COMMENT.test(text)) {
 		const keyword = LINE.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";

@@ -1,14 +1,17 @@
 // Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, its links, and if possible its permissions and
 // owner. Changes are synced to disk, except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
-import { existsSync, lstatSync, readlinkSync, realpathSync, statSync, truncateSync } from "node:fs";
+import { closeSync, existsSync, lstatSync, readlinkSync, readSync, realpathSync, statSync, truncateSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import { readFileSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
+import { openSync, readLimitedSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
 /** Errors for files that can be written but not replaced: the file is a mount point, or its folder is not writable. */
 const NOT_REPLACEABLE = new Set(["EBUSY", "EXDEV", "EACCES", "EPERM", "EROFS"]);
+
+/** About a million results. */
+const MAX_FILE_MIB = 400;
 
 /** The bytes of a file before and after it is overwritten, in Node's encoding "latin1". */
 interface RedoLog {
@@ -34,7 +37,7 @@ export function readJson(path: string): unknown {
 
 export function appendText(path: string, text: ByteString): void {
 	const isNew = !existsSync(path);
-	writeFileSync(path, codecFor(readBytes(path)).encode(text), { flag: "a", flush: true });
+	writeFileSync(path, codecFor(isNew ? Buffer.alloc(0) : firstBytes(path)).encode(text), { flag: "a", flush: true });
 	if (isNew) syncFolderSync(dirname(path));
 }
 
@@ -90,7 +93,18 @@ function followLinks(path: string): string {
 }
 
 function readBytes(path: string): Buffer {
-	return ifPresent(() => readFileSync(path)) ?? Buffer.alloc(0);
+	return ifPresent(() => readLimitedSync(path, MAX_FILE_MIB)) ?? Buffer.alloc(0);
+}
+
+/** Enough to detect the encoding. */
+function firstBytes(path: string): Buffer {
+	const bytes = Buffer.alloc(2);
+	const file = openSync(path, "r");
+	try {
+		return bytes.subarray(0, readSync(file, bytes));
+	} finally {
+		closeSync(file);
+	}
 }
 
 function ifPresent<T>(read: () => T): T | undefined {

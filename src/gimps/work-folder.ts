@@ -17,7 +17,8 @@ import { createDiskReserve } from "./disk-reserve.ts";
 import { withFileLock } from "./file-lock.ts";
 import { checkLink, checkWritable, findStartValue, removeTemporaryFiles } from "./folder-checks.ts";
 import { completes, type GimpsResult } from "./result.ts";
-import { appendText, readJson, readText, truncateText } from "./text-file.ts";
+import { ResultsFile } from "./results-file.ts";
+import { readJson, readText } from "./text-file.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
 import { keyOf, Worktodo } from "./worktodo.ts";
 
@@ -58,7 +59,8 @@ interface Recording {
 export class WorkFolder {
 	readonly path: string;
 	readonly #options: WorkFolderOptions;
-	readonly #paths: Readonly<Record<"results" | "recordings" | "unconfirmed", string>>;
+	readonly #paths: Readonly<Record<"recordings" | "unconfirmed", string>>;
+	readonly #results: ResultsFile;
 	readonly #worktodo: ReturnType<typeof openWorktodoFile>;
 	readonly #reserve: ReturnType<typeof createDiskReserve>;
 	readonly #pendingRecordings = new Set<Recording>();
@@ -69,8 +71,8 @@ export class WorkFolder {
 		const { folder, dataDir } = options;
 		this.path = folder;
 		this.#options = options;
+		this.#results = new ResultsFile(join(folder, "results.json.txt"));
 		this.#paths = {
-			results: join(folder, "results.json.txt"),
 			recordings: join(dataDir, "recordings.json"),
 			unconfirmed: join(dataDir, "confirming.txt"),
 		};
@@ -153,16 +155,14 @@ export class WorkFolder {
 		const aid = serverId(assignment);
 		if (aid === undefined) return false;
 		const aidField = new RegExp(`"aid"\\s*:\\s*"${aid}"`, "i");
-		const lines = readText(this.#paths.results).split("\n");
-		return lines.some((line) => aidField.test(line) && completes(assignment, line));
+		return this.#results.linesAbout(assignment.exponent).some((line) => aidField.test(line) && completes(assignment, line));
 	}
 
 	/** Imports a test that Prime95 left unfinished in this folder, unless the results show that it has ended. A random number, the shift, identifies the run. */
 	async importPrime95Test(exponent: number, kind: TestKind): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
-		const results = readText(this.#paths.results);
 		const hasResultWithShift = (shift: number): boolean =>
-			new RegExp(`"exponent":\\s*${exponent},.*"shift-count":\\s*${shift}\\b`).test(results);
+			this.#results.linesAbout(exponent).some((line) => new RegExp(`"shift-count":\\s*${shift}\\b`).test(line));
 		await this.#reserve.retryWhileFull(() => importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }));
 	}
 
@@ -175,7 +175,7 @@ export class WorkFolder {
 			const [line] = matches;
 			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
-			if (result !== null) await withFileLock(this.#paths.results, lockOptions, () => this.#appendResult(result, line && serverId(line)));
+			if (result !== null) await withFileLock(this.#results.path, lockOptions, () => this.#appendResult(result, line && serverId(line)));
 			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users may edit the file while a full disk delays that step.
 			recording.count ??= matches.length;
 			if (line === undefined || matches.length !== recording.count) return;
@@ -195,27 +195,15 @@ export class WorkFolder {
 
 	/** Appends a result to the results file, unless an earlier attempt did. aid: the id that its assignment has now, which may be new. */
 	#appendResult(result: NonNullable<Recording["result"]>, aid: string | undefined): void {
-		const path = this.#paths.results;
-		const text = readText(path);
 		if (result.offset === null) {
+			const { offset, isTerminated } = this.#results.end;
 			if (aid !== undefined) result.line = encodeResult({ ...decodeResult(result.line), aid });
 			// If another program left an unterminated line, the result starts on a new one.
-			if (text !== "" && !text.endsWith("\n")) result.line = `\n${result.line}`;
-			result.offset = text.length;
+			if (!isTerminated) result.line = `\n${result.line}`;
+			result.offset = offset;
 		}
 		this.#saveRecordings();
-		const { line, offset } = result;
-		if (text.includes(line, offset)) return;
-		// After a power failure the file may end with the first part of this line. That part is removed.
-		const cleanLength = line.startsWith(text.slice(offset)) ? Math.min(offset, text.length) : text.length;
-		if (cleanLength < text.length) truncateText(path, cleanLength);
-		try {
-			appendText(path, line);
-		} catch (error) {
-			// A full disk leaves half a line, which other programs must not see.
-			attempt(() => truncateText(path, cleanLength), undefined);
-			throw error;
-		}
+		this.#results.appendOnce(result.line, result.offset);
 	}
 
 	#saveRecordings(): void {

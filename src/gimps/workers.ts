@@ -4,6 +4,7 @@
 // Aborting a computation makes the engine save it. That happens when the workers stop, when they pause, and when a job is preempted for a certificate
 // (a line "Cert=", which verifies another user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
+import { excerpt } from "../common/printable-name.ts";
 import { EngineError, type FactorProgress } from "../engine/engine.ts";
 import { type Assignment, Unsupported } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
@@ -190,7 +191,7 @@ export class Workers {
 		for (const { line, refusal } of worktodo.refused) {
 			const hasAssignmentId = /\b[\da-f]{32}\b/i.test(line);
 			const remedy = hasAssignmentId ? '; "gimps-node work --give-back EXPONENT" returns it to GIMPS' : "";
-			this.#logOnce(`worktodo.txt: left alone: ${line} (${refusal.message}${remedy})`);
+			this.#logOnce(`worktodo.txt: left alone: ${excerpt(line)} (${excerpt(refusal.message)}${remedy})`);
 		}
 		const hasMistakes = worktodo.refused.some(({ refusal }) => !(refusal instanceof Unsupported));
 		this.#hasSkippedWork = doable.length < worktodo.assignments.length || hasMistakes || warning !== undefined;
