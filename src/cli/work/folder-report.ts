@@ -7,10 +7,10 @@ import { UsageError } from "../../config/reading.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
-import { isSystemError, obstacleAt } from "../../platform/file-error.ts";
+import { obstacleAt } from "../../platform/file-error.ts";
 import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR } from "./options.ts";
-import { STATUS_FILE, type WorkStatus } from "./status-file.ts";
+import { isStillRunning, STATUS_FILE, type WorkStatus } from "./status-file.ts";
 
 /** True if the folder has a list of assignments, or a status file of `gimps-node work`. */
 export function isWorkFolder(folder: string): boolean {
@@ -26,8 +26,7 @@ export function checkFolder(dir: string): void {
 export function workReport(folder: string, isJson: boolean): string {
 	const read = (...names: readonly string[]): string => fromByteString(attempt(() => readText(join(folder, ...names)), ""));
 	const status = attempt((): WorkStatus | undefined => JSON.parse(read(DATA_DIR, STATUS_FILE)), undefined);
-	// A killed process leaves a status that says it is running.
-	const running = status !== undefined && status.running && processExists(status.pid);
+	const running = status != null && Array.isArray(status.workers) && isStillRunning(status);
 	const results = read("results.json.txt").split("\n").filter(Boolean);
 	// The status of a result is P for a prime, and F if a factor was found.
 	const withStatus = (letter: string): string[] => results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
@@ -58,13 +57,4 @@ export function workReport(folder: string, isJson: boolean): string {
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
 		"",
 	].join("\n");
-}
-
-/** Signal 0 only tests whether a signal could be sent. EPERM means that the process belongs to another user, as a service usually does. */
-function processExists(pid: number): boolean {
-	try {
-		return process.kill(pid, 0);
-	} catch (error) {
-		return isSystemError(error) && error.code === "EPERM";
-	}
 }

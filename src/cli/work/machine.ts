@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
-import { basename, join } from "node:path";
+import { join, win32 } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 
 /** Linux has a folder for each power supply here. */
@@ -12,6 +12,9 @@ const POWER_SUPPLIES = "/sys/class/power_supply";
 const POWER_LINE_STATUS = "Add-Type -A System.Windows.Forms; [Windows.Forms.SystemInformation]::PowerStatus.PowerLineStatus";
 /** Processor times are too coarse to measure the load over shorter intervals. */
 const MIN_LOAD_INTERVAL_MS = 1_000;
+
+/** Programs whose first argument is what the user has started. */
+const INTERPRETER = /^((ba|da|z|k)?sh|python[\d.]*|perl|ruby|node|php|lua[\d.]*|mono|wine(64)?)$/;
 
 export type MachineProbes = ReturnType<typeof machineProbes>;
 
@@ -53,10 +56,10 @@ function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean 
 	return outputOf("pmset", "-g", "batt").includes("Battery Power");
 }
 
-/** The first of these programs that is running. Names are compared without case and without .exe. */
+/** The first of these programs that is running. Names are compared without case, folder and .exe. Wine shows Windows paths on every system. */
 function firstRunning(programs: readonly string[]): string | undefined {
 	if (programs.length === 0) return undefined;
-	const nameOf = (path: string): string => basename(path.trim().toLowerCase(), ".exe");
+	const nameOf = (path: string): string => win32.basename(path.trim().toLowerCase(), ".exe");
 	const running = new Set(runningPrograms().map(nameOf));
 	return programs.find((program) => running.has(nameOf(program)));
 }
@@ -66,7 +69,20 @@ function runningPrograms(): string[] {
 	if (process.platform === "win32")
 		return Array.from(outputOf("tasklist", "/fo", "csv", "/nh").matchAll(/^"([^"]*)"/gm), ([, name = ""]) => name);
 	if (process.platform !== "linux") return outputOf("ps", "-A", "-o", "comm=").split("\n");
-	return readdirSync("/proc").map((pid) => attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0")[0] ?? "", ""));
+	return readdirSync("/proc").flatMap((pid) => (/^\d+$/.test(pid) ? namesOfProcess(pid) : []));
+}
+
+/** What a task manager on Linux may call a process: its command, the name that the kernel keeps, and the script that it runs. */
+function namesOfProcess(pid: string): string[] {
+	const read = (file: string): string => attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
+	const [command = "", ...args] = read("cmdline").split("\0");
+	// Threads of the kernel, and processes that have ended.
+	if (command === "") return [];
+	// The kernel keeps 15 bytes of the name of the file that was started, which may be a #! script.
+	const shortName = read("comm").trim();
+	const script = args.find((arg) => !arg.startsWith("-") || /^-[ce]$/.test(arg)) ?? "";
+	const isScript = INTERPRETER.test(win32.basename(command)) || (shortName.length === 15 && win32.basename(script).startsWith(shortName));
+	return [command, shortName, ...(isScript ? [script] : [])];
 }
 
 /** Returns "" if the command is missing or fails. */

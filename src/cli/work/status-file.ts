@@ -1,7 +1,10 @@
 // Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and monitoring programs read. docs/GIMPS.md lists its fields.
+import { readlinkSync } from "node:fs";
+import { hostname } from "node:os";
+import { attempt } from "../../common/attempt.ts";
 import type { FactorProgress } from "../../engine/engine.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
-import { explainFileError } from "../../platform/file-error.ts";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { VERSION } from "../../platform/version.ts";
 import { remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
@@ -10,6 +13,8 @@ import type { Pauses } from "./pauses.ts";
 /** Its name in the data folder. */
 export const STATUS_FILE = "status.json";
 const WRITE_INTERVAL_MS = 5_000;
+/** A status of this age was left by a process that no longer runs. */
+const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
 
 interface StatusFileOptions {
 	readonly files: readonly string[];
@@ -42,10 +47,35 @@ export function startStatusFile(options: StatusFileOptions): (isRunning: boolean
 	return write;
 }
 
+/**
+ * Whether the process that wrote this status still runs. A killed one leaves a status that says so.
+ * Its process id means nothing in another container or after a reboot, so the time decides; the id
+ * only tells sooner that a process of this machine has ended.
+ */
+export function isStillRunning(status: WorkStatus): boolean {
+	const isFresh = Date.now() - Date.parse(status.time) < STALE_AFTER_MS;
+	return status.running && isFresh && (status.pidScope !== pidScope() || processExists(status.pid));
+}
+
+/** Names the machine, and on Linux the container, in which this process's id is valid. */
+function pidScope(): string {
+	return `${hostname()} ${attempt(() => readlinkSync("/proc/self/ns/pid"), "")}`.trim();
+}
+
+/** Signal 0 only tests whether a signal could be sent. EPERM means that the process belongs to another user, as a service usually does. */
+function processExists(pid: number): boolean {
+	try {
+		return process.kill(pid, 0);
+	} catch (error) {
+		return isSystemError(error) && error.code === "EPERM";
+	}
+}
+
 function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions, running: boolean) {
 	return {
 		program: { name: "gimps-node", version: VERSION },
 		pid: process.pid,
+		pidScope: pidScope(),
 		time: new Date().toISOString(),
 		running,
 		paused: pauses.reason ?? null,

@@ -16,9 +16,18 @@ describe("the status of a work folder", () => {
 	});
 	afterEach(() => rmSync(folder, { recursive: true }));
 	const put = (name: string, text: string): void => writeFileSync(join(folder, name), text);
-	const status = (pid: number): string =>
+	/** The scope of this process's id, as the program writes it. */
+	const ownScope = () => {
+		const files = [join(folder, "own.json")];
+		const progress = workProgress({ workers: 1, stream: { write: () => true } });
+		startStatusFile({ files, workers: 1, progress, pauses: { reason: undefined }, resultCount: () => 0, log: expect.unreachable })(false);
+		return (JSON.parse(readFileSync(files[0]!, "utf8")) as { pidScope: string }).pidScope;
+	};
+	const status = (pid: number, { ageMs = 0, pidScope = ownScope() } = {}): string =>
 		JSON.stringify({
 			pid,
+			pidScope,
+			time: new Date(Date.now() - ageMs).toISOString(),
 			running: true,
 			paused: null,
 			secondsToGo: 7_200,
@@ -84,6 +93,18 @@ describe("the status of a work folder", () => {
 		onTestFinished(() => kill.mockRestore());
 		put("gimps-data/status.json", status(2 ** 30));
 		expect(workReport(folder, false)).toContain(": working\nworker 1 M89");
+	});
+
+	it("goes by the time of the status if the process id is of another container or boot", () => {
+		put("gimps-data/status.json", status(2 ** 30, { pidScope: "container" }));
+		expect(workReport(folder, false)).toContain(": working");
+		put("gimps-data/status.json", status(1, { ageMs: 60_000 }));
+		expect(workReport(folder, false)).toContain("not running");
+	});
+
+	it.each(["null", "[]", '{"running":true}'])("takes the status %s for none", (text) => {
+		put("gimps-data/status.json", text);
+		expect(workReport(folder, false)).toContain("not running");
 	});
 
 	it("says that the work is not running if its process was killed", () => {
