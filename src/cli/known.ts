@@ -28,7 +28,7 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 				array: true,
 				coerce: (files: string[]) => files.map(parseFileArgument),
 				demandOption: true,
-				describe: "lists to import; they can be compressed as .xz, .gz or .zip",
+				describe: "lists to import; they can be compressed as .xz, .gz or .zip; - reads the standard input",
 			})
 			.example("$0 known mersenneca_known_factors_0G.txt.xz --from 140000000", "import the known factors of large exponents"),
 	handler: async (config, { file }) => {

@@ -1,72 +1,119 @@
-// Reads the lists that GIMPS publishes line by line, for `gimps-node known`. A file may be in UTF-8 or UTF-16, and may be compressed with gzip, xz or zip,
-// which is detected from its first bytes. Files are streamed, so even large ones take little memory.
-import { createReadStream } from "node:fs";
-import { open } from "node:fs/promises";
+// Reads the lists that GIMPS publishes line by line, for `gimps-node known`. A list may be in UTF-8
+// or UTF-16, and may be compressed with gzip, xz or zip, which is detected from its first bytes.
+// Files and pipes are streamed, so even large ones take little memory.
+import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { explainFileError } from "../../platform/file-error.ts";
-import { StorageError } from "../../storage/types.ts";
+import { excerpt } from "../../common/printable-name.ts";
 import { encodingOf } from "../../common/text-encoding.ts";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { StorageError } from "../../storage/types.ts";
 
 const FIRST_BYTES_HEX = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as const;
+const SIGNATURE_BYTES = 6;
+/** The longest lines are results, with about 600 characters. */
+const MAX_LINE_LENGTH = 10_000;
+/** Read through process.stdin, which also works on Windows and for a socket. */
+const STANDARD_INPUT = "/dev/stdin";
+/** Excel, LibreOffice and Numbers save zip files that contain one of these entries. */
+const SPREADSHEET_ENTRY = /^(\[Content_Types\]\.xml|mimetype|content\.xml|Index\/.*\.iwa)$/;
+/** Folders, and what macOS and Windows add to them. */
+const IGNORED_ENTRY = /\/$|^__MACOSX\/|(^|\/)(\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/;
 
 export interface ListFile {
-	/** The path, followed by the entry's name if the list is in a zip file. */
+	/** The path, followed by the entry's name if the list is in a zip file. Safe to print. */
 	readonly name: string;
 	readonly lines: AsyncIterable<string>;
 }
 
-/** Yields the lists in a file: one, or each file in a zip archive. Read each list before you ask for the next. Throws StorageError for unreadable files. */
+/**
+ * Yields the lists in a file: one, or each file in a zip archive. Read each list before you ask for
+ * the next. Throws StorageError for unreadable files.
+ */
 export async function* listsIn(path: string): AsyncGenerator<ListFile> {
-	const start = await firstBytes(path).catch((error: Error) => Promise.reject(unreadable(path, error)));
-	const compression = Object.entries(FIRST_BYTES_HEX).find(([, signature]) => start.startsWith(signature))?.[0];
-	if (compression === "zip") yield* zipEntries(path);
-	else yield { name: path, lines: linesOf(path, decompressed(createReadStream(path), compression)) };
-}
-
-async function firstBytes(path: string): Promise<string> {
-	await using file = await open(path);
-	const { buffer, bytesRead } = await file.read(Buffer.alloc(6), 0, 6, 0);
-	return buffer.toString("hex", 0, bytesRead);
-}
-
-async function* decompressed(file: Readable, compression: string | undefined): AsyncGenerator<Uint8Array> {
-	if (compression === "gzip") {
-		const gunzip = createGunzip();
-		file.on("error", (error) => gunzip.destroy(error));
-		yield* file.pipe(gunzip);
-	} else if (compression === "xz") {
-		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS module without named exports.
-		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
-		yield* new XzReadableStream(Readable.toWeb(file));
-	} else yield* file;
-}
-
-/** Excel, LibreOffice and Numbers save zip files that contain one of these entries. */
-const SPREADSHEET_ENTRY = /^(\[Content_Types\]\.xml|mimetype|content\.xml|Index\/.*\.iwa)$/;
-
-async function* zipEntries(path: string): AsyncGenerator<ListFile> {
-	const { openPromise } = await import("yauzl");
+	const isStandardInput = path === STANDARD_INPUT;
+	const name = excerpt(path, 1_000);
+	const source: Readable = isStandardInput ? process.stdin : createReadStream(path);
 	try {
-		const archive = await openPromise(path);
-		for await (const entry of archive.eachEntry()) {
-			if (SPREADSHEET_ENTRY.test(entry.fileName))
-				throw new StorageError("unusable", `${path} is a spreadsheet: open it, save it as CSV, and import that file`);
-			if (!entry.fileName.endsWith("/"))
-				yield { name: `${path}: ${entry.fileName}`, lines: linesOf(path, await archive.openReadStreamPromise(entry)) };
-		}
+		const { start, bytes } = await peek(source);
+		const compression = Object.entries(FIRST_BYTES_HEX).find(([, signature]) => start.startsWith(signature))?.[0];
+		if (compression !== "zip") yield { name, lines: linesOf(name, decompressed(bytes, compression)) };
+		else if (!isStandardInput && statSync(path).isFile()) yield* zipEntries(path, name);
+		else yield* pipedZipEntries(bytes, name);
 	} catch (error) {
-		throw error instanceof StorageError ? error : unreadable(path, error as Error);
+		throw unreadable(name, error);
+	} finally {
+		source.destroy();
 	}
 }
 
-function unreadable(path: string, error: Error): StorageError {
-	return new StorageError("unusable", `cannot read the list: ${explainFileError(error, path)}`);
+/** Returns the first bytes in hex, and all bytes. A pipe cannot be read twice. */
+async function peek(source: Readable): Promise<{ readonly start: string; readonly bytes: AsyncIterable<Uint8Array> }> {
+	const chunks: AsyncIterableIterator<Buffer> = source[Symbol.asyncIterator]();
+	let head = Buffer.alloc(0);
+	while (head.length < SIGNATURE_BYTES) {
+		const { done, value } = await chunks.next();
+		if (done === true) break;
+		head = Buffer.concat([head, value]);
+	}
+	async function* bytes(): AsyncGenerator<Uint8Array> {
+		yield head;
+		yield* chunks;
+	}
+	return { start: head.toString("hex", 0, SIGNATURE_BYTES), bytes: bytes() };
+}
+
+async function* decompressed(bytes: AsyncIterable<Uint8Array>, compression: string | undefined): AsyncGenerator<Uint8Array> {
+	if (compression === "gzip") {
+		const gunzip = createGunzip();
+		yield* Readable.from(bytes)
+			.on("error", (error) => gunzip.destroy(error))
+			.pipe(gunzip);
+	} else if (compression === "xz") {
+		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS module without named exports.
+		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
+		yield* new XzReadableStream(ReadableStream.from(bytes));
+	} else yield* bytes;
+}
+
+async function* zipEntries(path: string, archiveName: string): AsyncGenerator<ListFile> {
+	const { openPromise } = await import("yauzl");
+	const archive = await openPromise(path);
+	for await (const entry of archive.eachEntry()) {
+		if (SPREADSHEET_ENTRY.test(entry.fileName))
+			throw new StorageError("unusable", `${archiveName} is a spreadsheet: open it, save it as CSV, and import that file`);
+		if (IGNORED_ENTRY.test(entry.fileName)) continue;
+		const name = `${archiveName}: ${excerpt(entry.fileName)}`;
+		yield { name, lines: linesOf(name, await archive.openReadStreamPromise(entry)) };
+	}
+}
+
+/** The table of contents of a zip file is at its end, so a pipe is copied to a file first. */
+async function* pipedZipEntries(bytes: AsyncIterable<Uint8Array>, archiveName: string): AsyncGenerator<ListFile> {
+	const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
+	try {
+		await pipeline(bytes, createWriteStream(join(folder, "list.zip")));
+		yield* zipEntries(join(folder, "list.zip"), archiveName);
+	} finally {
+		rmSync(folder, { recursive: true, force: true });
+	}
+}
+
+/** Errors that do not come from the system come from a decompressor. */
+function unreadable(name: string, error: unknown): StorageError {
+	if (error instanceof StorageError) return error;
+	const reason = isSystemError(error)
+		? explainFileError(error, name)
+		: `${name} is incomplete or damaged (${excerpt((error as Error).message)}): download it again`;
+	return new StorageError("unusable", `cannot read the list: ${reason}`);
 }
 
 /** Lines without their terminators: LF, CRLF, or CR as old Macs wrote. */
-async function* linesOf(path: string, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
 	let decoder: TextDecoder | undefined;
 	let rest = "";
 	try {
@@ -74,11 +121,16 @@ async function* linesOf(path: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 			decoder ??= new TextDecoder(encodingOf(bytes));
 			// A chunk may end between CR and LF, so a CR at its end stays in the rest.
 			const lines = (rest + decoder.decode(bytes, { stream: true })).split(/\r\n|\n|\r(?!\n|$)/);
+			if (lines.some((line) => line.length > MAX_LINE_LENGTH))
+				throw new StorageError(
+					"unusable",
+					`${name} has a line of over ${MAX_LINE_LENGTH} characters: give a list with one row in each line`,
+				);
 			rest = lines.pop()!;
 			yield* lines;
 		}
 	} catch (error) {
-		throw unreadable(path, error as Error);
+		throw unreadable(name, error);
 	}
 	if (rest !== "") yield rest.replace(/\r$/, "");
 }

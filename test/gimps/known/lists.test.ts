@@ -2,8 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+// @ts-expect-error The package has no types.
+import { ZipFile } from "yazl";
 import { listsIn } from "../../../src/gimps/known/list-files.ts";
 import { ListParser } from "../../../src/gimps/known/list-parser.ts";
 
@@ -170,6 +173,21 @@ describe("a file", () => {
 		const packed = gzipSync(text.repeat(1_000));
 		await expect(linesOf(packed.subarray(0, packed.length / 2))).rejects.toThrow(/^cannot read .*list: /);
 		await expect(linesOf(Buffer.from(ZIP, "base64").subarray(0, 60))).rejects.toThrow(/^cannot read .*list: /);
+	});
+
+	it("that is cut off is called incomplete, also in xz format", async () => {
+		await expect(linesOf(Buffer.from(XZ, "base64").subarray(0, 50))).rejects.toThrow(/incomplete or damaged.*download it again/);
+	});
+
+	it("with an endless line is refused", async () => {
+		await expect(linesOf(gzipSync("1,".repeat(1_000_000)))).rejects.toThrow(/has a line of over 10000 characters/);
+	});
+
+	it("in zip format is read without what macOS adds, and with printable names", async () => {
+		const zip = new ZipFile();
+		for (const name of ["\u00e9\u001b[2J.csv", "__MACOSX/._a.csv", "lists/.DS_Store"]) zip.addBuffer(Buffer.from("11,1"), name);
+		zip.end();
+		expect(await linesOf(await buffer(zip.outputStream))).toEqual([["list: \u00e9?[2J.csv", ["11,1"]]]);
 	});
 
 	it("in zip format is reported as unreadable if its directory is damaged or its compression method is unknown", async () => {
