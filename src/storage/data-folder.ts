@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { StorageError } from "./types.ts";
-import { explainSqlite, isBusy, isSqliteError, openSqlite } from "./sqlite.ts";
+import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
@@ -35,7 +35,8 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		if (database?.isOpen) database.close();
-		if (isBusy(error)) throw new StorageError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
+		if (isBusy(error) && !lacksLocks(folder))
+			throw new StorageError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
 		const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
 		throw new StorageError("unusable", `cannot lock the data folder: ${reason}`);
 	}

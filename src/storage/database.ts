@@ -95,7 +95,10 @@ function openForWriting(path: string): OpenedDatabase {
 	const noteLossSql = key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
 	const database = openSqlite(path, { timeout: BUSY_TIMEOUT_MS });
 	try {
-		database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`);
+		// On macOS only fullfsync empties the cache of the drive. Other systems ignore it.
+		database.exec(
+			`PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`,
+		);
 		migrate(database, noteLossSql);
 		// Earlier versions wrote no such note. Their losses show as a renamed damaged file beside a database without batches of our own.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;

@@ -1,7 +1,8 @@
 // Helpers for node:sqlite: queries with cached statements, and the translation of SQLite's errors into messages for users.
-import { accessSync, constants, existsSync } from "node:fs";
-import { toNamespacedPath } from "node:path";
+import { accessSync, constants, existsSync, rmSync } from "node:fs";
+import { dirname, join, toNamespacedPath } from "node:path";
 import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { attempt } from "../common/attempt.ts";
 import { explainFileError, obstacleAt } from "../platform/file-error.ts";
 import { StorageError } from "./types.ts";
 
@@ -37,6 +38,10 @@ const BUSY = 5;
 const DAMAGED: readonly (number | undefined)[] = [11, 26];
 /** PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses, or the database is locked. */
 const REFUSED: readonly (number | undefined)[] = [3, BUSY, 8, 10, 13, 14];
+/** The extended codes IOERR_SHMOPEN, IOERR_SHMLOCK and IOERR_SHMMAP. A write-ahead log needs a file that is mapped into memory. */
+const NO_SHARED_MEMORY: readonly unknown[] = [4_618, 5_130, 5_386];
+/** The extended code IOERR_LOCK. */
+const LOCK_FAILED = 3_850;
 /** A changed byte in the file's header or in the text that defines a table may cause an error with another code. Those are recognised by their messages. */
 const DAMAGED_SCHEMA = /^(unsupported file format|no such table|foreign key mismatch|CHECK constraint failed)/;
 
@@ -64,12 +69,31 @@ export function toStorageError(error: unknown, path: string): StorageError {
 export function explainSqlite(error: unknown, path: string): string {
 	const obstacle = [path, `${path}-wal`, `${path}-shm`].map((file) => obstacleAt(file)).find((found) => found !== undefined);
 	if (obstacle !== undefined) return obstacle;
+	const folder = dirname(path);
+	const { errcode } = error as { readonly errcode?: unknown };
+	const remedy = "as on some network shares and folders of virtual machines: give a folder on a local disk";
+	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder))) return `the file system of ${folder} has no locks, ${remedy}`;
+	if (NO_SHARED_MEMORY.includes(errcode)) return `the file system of ${folder} cannot map files into memory, ${remedy}`;
 	try {
 		if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK);
 	} catch (accessError) {
 		return explainFileError(accessError, path);
 	}
 	return explainFileError(error, path);
+}
+
+/** SQLite reports a file system without locks as "busy". This tells the two apart, by locking a file that no other process knows. */
+export function lacksLocks(folder: string): boolean {
+	const path = join(folder, `lock-test-${crypto.randomUUID()}`);
+	try {
+		using database = openSqlite(path);
+		database.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
+		return false;
+	} catch (error) {
+		return isBusy(error);
+	} finally {
+		attempt(() => rmSync(path, { force: true }), undefined);
+	}
 }
 
 /** Node throws this when it reads an integer that is too large for a JavaScript number. We never write one, so the file must be damaged. */
