@@ -11,11 +11,12 @@ import type { Member } from "../lab/cluster/conditions.ts";
 import { type NodeEvents, type NodeProcess, startOwnNode } from "../lab/cluster/node-process.ts";
 import type { Classroom } from "../lab/programs/classroom.ts";
 import { asNodeProcess, Programs } from "../lab/programs/programs.ts";
+import { isSystemError } from "../platform/file-error.ts";
 import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
-import { ignoreOutputErrors, onStopSignal } from "./shutdown.ts";
+import { CommandError, ignoreOutputErrors, onStopSignal } from "./shutdown.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
@@ -151,8 +152,20 @@ async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cl
 
 function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashboard> {
 	const findsFile = join(config["data-dir"], "finds.jsonl");
-	const options = { host: "127.0.0.1", port: config.http, nodes: cluster.addresses, cluster, findsFile, visitors: config.visitors };
-	return startClusterHttp(options).catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`));
+	const options = {
+		host: config["http-host"],
+		allowedHosts: config["http-allow"],
+		port: config.http,
+		nodes: cluster.addresses,
+		cluster,
+		findsFile,
+		visitors: config.visitors,
+	};
+	return startClusterHttp(options)
+		.catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`))
+		.catch((error: unknown) => {
+			throw isSystemError(error) ? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`) : error;
+		});
 }
 
 /** With --visitors, serves the page on which browsers become nodes. Their connections are forwarded to the nodes of the cluster. */

@@ -1,5 +1,5 @@
 // The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop their processes.
-import { CLUSTER_OPTIONS, NODE_OPTIONS } from "../config/options.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoots } from "../config/values.ts";
 import { startClusterHttp } from "../http/serve.ts";
@@ -9,8 +9,7 @@ import { CommandError, onStopSignal } from "./shutdown.ts";
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
 	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: parseNodes },
 	http: CLUSTER_OPTIONS.http,
-	"http-host": NODE_OPTIONS["http-host"],
-	"http-allow": NODE_OPTIONS["http-allow"],
+	...HTTP_ACCESS_OPTIONS,
 });
 
 function parseNodes(text: string): string[] {

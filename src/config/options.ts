@@ -15,10 +15,10 @@ import {
 import { DIALLED_LINKS } from "../protocol/limits.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { DOUBLE_CHECK_SHARE } from "../search/limits.ts";
-import { LOG_FORMATS } from "../cli/terminal/style.ts";
 import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 
 const { lineLimitBytes, linkQueueLimitBytes, reservedOutboundLinks } = DEFAULT_LIMITS;
+export const LOG_FORMATS = ["json", "pretty"] as const;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;
 /** The network that --join without a name joins. */
 export const PUBLIC_NETWORK = "public";
@@ -32,6 +32,12 @@ const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a ter
 const visitors = { help: "port of a page that lets browsers on your network join as nodes; default: off", read: parse.port };
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
+
+/** Who may reach a page. */
+export const HTTP_ACCESS_OPTIONS = {
+	"http-host": { help: "address on which the HTTP server listens", fallback: "127.0.0.1", read: parse.hostName },
+	"http-allow": { help: "additional host names that the HTTP server accepts, separated by commas", fallback: "", read: parse.list },
+};
 
 /** The options of both commands. A cluster passes them on to its gimps-node processes, except for --config, and may adjust some, such as --workers. */
 export const SHARED_OPTIONS = {
@@ -107,8 +113,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: parse.path,
 	},
 	http: { help: "port for the node's page and HTTP API; 0: any free port; default: no HTTP", read: parse.integer(0, 65_535) },
-	"http-host": { help: "address on which the HTTP server listens", fallback: "127.0.0.1", read: parse.hostName },
-	"http-allow": { help: "additional host names that the HTTP server accepts, separated by commas", fallback: "", read: parse.list },
+	...HTTP_ACCESS_OPTIONS,
 	"http-peers": { help: "HTTP addresses of other nodes to show on the page, separated by commas", fallback: "", read: parse.httpRoots },
 	visitors,
 	"log-format": logFormat,
@@ -127,6 +132,7 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 		read: parse.integer(1, 65_536 - MAX_CLUSTER_NODES),
 	},
 	http: { help: "port of the dashboard; 0: any free port", fallback: "8080", read: parse.integer(0, 65_535) },
+	...HTTP_ACCESS_OPTIONS,
 	visitors,
 	"log-format": logFormat,
 	...SHARED_OPTIONS,

@@ -63,7 +63,12 @@ export interface HttpServer {
 /** Starts a server that passes each permitted request to `answer`. Rejects with the system's error, such as EADDRINUSE. */
 export async function listen(options: ServerOptions, answer: (request: HttpRequest) => Promise<HttpResponse>): Promise<HttpServer> {
 	const { host, upgrade } = options;
-	const server = createServer({ headersTimeout: HEADERS_TIMEOUT_MS, connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS });
+	const server = createServer({
+		headersTimeout: HEADERS_TIMEOUT_MS,
+		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
+		// Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer.
+		shouldUpgradeCallback: ({ headers }) => headers.upgrade?.toLowerCase() === "websocket",
+	});
 	server.on("request", async (incoming, response) => {
 		// The client may disconnect at any time, which is not an error.
 		response.on("error", () => {});

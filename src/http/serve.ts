@@ -6,6 +6,7 @@
 //   /nodes, /nodes/events          the list of nodes, and the events of all of them in one stream (nodes.ts)
 //   /nodes/finds, /nodes/rumours   how each prime and each test broadcast spread (history.ts)
 //   /visitors                      the people whose browsers have joined as nodes (visitors.ts)
+//   /healthz                       OK, also without a node in this process
 //   /cluster/...                   the state of a cluster, and commands for it
 import type { ServerResponse } from "node:http";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -96,6 +97,8 @@ export class Dashboard {
 		if (first === "cluster" && cluster !== undefined) return answerForCluster(request, cluster);
 		if (method !== "GET" && method !== "HEAD") return null;
 		switch (path.join("/")) {
+			case "healthz":
+				return text("OK");
 			case "nodes":
 				await this.nodes.fetchMissingIds();
 				return json(this.#listNodes());

@@ -54,6 +54,8 @@ describe("the image", () => {
 	test.each([
 		["node /usr/local/bin/gimps-node work --dir /data", "healthy"],
 		["/sbin/docker-init -- gimps-node dht", "healthy"],
+		["node /usr/local/bin/gimps-node class --name Ada --join lab1:7200", "healthy"],
+		["node /usr/local/bin/gimps-node class", "asked"],
 		["node /usr/local/bin/gimps-node run --name work", "asked"],
 		["node /usr/local/bin/gimps-node", "asked"],
 	])("with the command %s is %s", (command, health) => {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests the image and docker-compose.yml on a real Docker engine: the nodes must become healthy, agree on a prime, and shut down cleanly.
-# Needs root, dockerd, docker and version 2 of its compose plugin. It starts its own engine with a separate data root, and leaves a running one alone.
+# Needs root, dockerd, docker and its compose plugin, from version 2 on. It starts its own engine with a separate data root, and leaves a running one alone.
 # If the base image node:26 cannot be pulled, it builds one from npm's Node and Debian: with debootstrap, or from the Debian installation in
 # the folder DEBIAN_ROOT. Takes a few minutes. Set ENGINE_FOLDER to keep the images for the next run.
 set -euo pipefail
@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 for program in dockerd docker ip nsenter curl; do
 	command -v "$program" >/dev/null || { echo "verify:compose needs $program: apt-get install docker.io debootstrap iproute2 curl"; exit 1; }
 done
-docker compose version --short | grep -q '^v\?2' || { echo "verify:compose needs the compose plugin of version 2"; exit 1; }
+docker compose version >/dev/null || { echo "verify:compose needs the compose plugin of docker, from version 2 on"; exit 1; }
 
 work=${ENGINE_FOLDER:-$(mktemp -d)}
 mkdir -p "$work"
