@@ -1,6 +1,6 @@
 // The Prometheus metrics of a node, for GET /metrics. The gauges are listed here, the counters in contract.ts. No values are stored in the metrics: each
 // scrape reads them from the node's state and counters.
-import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
+import { collectDefaultMetrics, Counter, Gauge, Registry } from "@prometheus-io/client";
 import { COUNTERS, type NodeCounters, type NodeState, type NodeView, type TestingState } from "./contract.ts";
 
 type ValuesByLabel = Readonly<Record<string, number>>;
@@ -46,7 +46,7 @@ function perTest(value: (test: TestingState) => number): (state: NodeState) => V
 	return ({ search }) => Object.fromEntries(search.testing.slice(0, MAX_LABEL_VALUES).map((test, index) => [index, value(test)]));
 }
 
-/** Before the first sample of the event loop's lag, prom-client prints NaN or the largest value of its counter. These lines are removed. */
+/** Before the first sample of the event loop's lag, the library prints NaN or the largest value of its counter. These lines are removed. */
 const UNMEASURED = /^nodejs_eventloop_lag_\w+\{.*\} (?:NaN|Nan|9223372036(?:\.\d+)?)\n/gm;
 
 export function createNodeMetrics(view: NodeView) {
@@ -67,7 +67,7 @@ function metricConfig(metric: string, help: string, label: string | undefined, r
 		help,
 		labelNames: label === undefined ? [] : [label],
 		registers: [],
-		collect(this: Pick<Counter, "reset" | "inc">): void {
+		collect(this: Pick<Counter<string>, "reset" | "inc">): void {
 			this.reset();
 			const value = read();
 			if (typeof value === "number") return this.inc(value);
