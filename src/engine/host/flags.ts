@@ -1,5 +1,6 @@
 // The experimental features of Node and V8 that make the engine's arithmetic code (its kernels) fast: which flags a compute process is started with,
 // how a WebAssembly kernel is compiled, and explicit garbage collection. In browsers, browser/runtime.ts replaces this module.
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { setFlagsFromString } from "node:v8";
@@ -7,12 +8,22 @@ import { runInNewContext } from "node:vm";
 import { KERNELS_FOLDER } from "../kernel/variants.ts";
 
 /** V8's flag that joins pairs of 128-bit WebAssembly instructions into 256-bit ones. The kernel wasm-fma-256 needs it to be fast. */
-export const REVECTORIZE_FLAG = "--experimental-wasm-revectorize";
+export const REVECTORIZE_FLAG = revectorizeFlag(
+	process.versions.v8,
+	() => spawnSync(process.execPath, ["--v8-options"], { encoding: "utf8" }).stdout ?? "",
+);
 /** The flag that enables node:ffi, which calls machine code, in Node 26.1 to 26.8. */
 const FFI_FLAG = "--experimental-ffi";
 
 /** Whether WebAssembly memory can be shared, so that several threads can work on one squaring. */
 export const HAS_SHARED_MEMORY = true;
+
+/** V8 has dropped "experimental" from the name after version 14.6 (Node 26). Asking it takes a process, so only later versions are asked. */
+export function revectorizeFlag(v8Version: string, listOptions: () => string): string {
+	const [major = 0, minor = 0] = v8Version.split(".").map(Number);
+	const isLater = major > 14 || (major === 14 && minor > 6);
+	return isLater && / --wasm-revectorize\b/.test(listOptions()) ? "--wasm-revectorize" : "--experimental-wasm-revectorize";
+}
 
 export function isRevectorizing(): boolean {
 	return [...process.execArgv, ...process.argv].some((argument) => argument.replaceAll("_", "-") === REVECTORIZE_FLAG);

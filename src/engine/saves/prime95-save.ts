@@ -67,6 +67,8 @@ export function decodePrime95Save(file: Buffer): Prime95Save {
 function readLucasLehmer(body: BodyReader, exponent: number, counter: number): Omit<Prime95Save, "history"> {
 	// `counter` is Prime95's iteration number, which starts at 2 in this test.
 	const current = { iteration: counter - 2, shift: body.word(), residue: body.residue() };
+	assertOrdered(0, current.iteration, exponent - 2);
+	assertOrdered(0, current.shift, exponent);
 	return { state: { kind: "LL", exponent, current, verified: current }, iterations: exponent - 2, proofPower: 0 };
 }
 
@@ -90,14 +92,23 @@ function readPrp(body: BodyReader, exponent: number, counter: number, version: n
 	let current: Point = { iteration, shift, residue: x };
 	// In the states that do everything twice, the test resumes from the second run.
 	if (state === 10 || state === 11) current = { iteration: state === 10 ? lastCheckAt : counter, shift: altShift, residue: a };
+	assertOrdered(0, current.iteration, exponent);
+	assertOrdered(0, current.shift, exponent);
 	let verified = current;
 	let gerbicz: GerbiczState | undefined;
 	if (u !== undefined && d !== undefined) {
+		assertOrdered(0, lastCheckAt, iteration);
+		assertOrdered(1, block, exponent);
 		verified = { iteration: lastCheckAt, shift: shiftBefore(shift, iteration - lastCheckAt, exponent), residue: u };
 		gerbicz = { block, product: state === 24 ? productOf(d, x, exponent) : d, checkDue: isChecking };
 	}
 	const proofPower = proofParts === 1 && proofVersion === 2 ? power : 0;
 	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proofPower };
+}
+
+/** Counters decide how long loops run, so they are checked before they are used, whatever the checksum says. */
+function assertOrdered(min: number, counter: number, max: number): void {
+	if (counter < min || counter > max) throw new InvalidSaveError("it is damaged: one of its counters is out of range");
 }
 
 /** Reads the values after the header in order, and adds them up for the checksum. */

@@ -52,6 +52,11 @@ describe("an unfinished test of Prime95", () => {
 		expect(residue).toBe(9n);
 	});
 
+	it("is refused if a counter is beyond the end of the test, even with the right checksum", () => {
+		const file = prpSave(23, 2 ** 32 - 2, 134, [x(134), x(START), productUpTo(4)]);
+		expect(() => decodePrime95Save(file)).toThrow(/counters is out of range/);
+	});
+
 	it("is refused if it is damaged or truncated", () => {
 		const file = prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]);
 		for (const at of [0, 60, 100, file.length - 1]) {
