@@ -3,8 +3,8 @@
 //   program -> AddressTranslator -> Relay -> AddressTranslator -> other program
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { startNodeHttp } from "../../http/serve.ts";
+import { readOutputLines } from "../../platform/output-lines.ts";
 import type { Member } from "../cluster/conditions.ts";
 import { type NodeEvents, type NodeProcess, waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
@@ -70,7 +70,7 @@ export class Programs {
 		if (command.some((word) => word.includes("{folder}"))) mkdirSync(folder, { recursive: true });
 		this.#translator.addProgram(id, port);
 		const child = startProgram(command, { port, peers, folder });
-		createInterface({ input: child.stdout }).on("line", (line) => events.onLog?.(line));
+		readOutputLines(child.stdout, (line) => events.onLog?.(line));
 		const node = this.relay.join(id, String(id), (event) => this.#translator.deliver(event), events.onHeld);
 		const ended = waitForExit(child, events.onStderr).finally(() => this.relay.leave(id));
 		const warnOfSlowStart = async (): Promise<void> => this.#options.warn(`node ${id}: ${await explainUnreachable(port, "yet")}`);
