@@ -141,7 +141,7 @@ const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 ]);
 
 /** GIMPS has checked every exponent up to this one and verified the results, so the list is complete up to here. */
-export const KNOWN_LIST_COMPLETE_TO = 74_207_281;
+export const KNOWN_LIST_COMPLETE_TO = 77_232_917;
 
 export function isKnownMersenne(exponent: number): boolean {
 	return KNOWN_EXPONENTS.has(exponent);
