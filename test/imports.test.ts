@@ -47,7 +47,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	node: ["common", "protocol", "search"],
 	python: ["common", "protocol"],
 	simulation: ["common", "protocol", "search", "node"],
-	net: ["common", "node:", "package"],
+	net: ["common", "platform", "node:", "package"],
 	engine: ["common", "platform", "node:", "package"],
 	storage: ["common", "platform", "search", "node:"],
 	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],

@@ -14,6 +14,7 @@ import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { openIdentity } from "../storage/identity.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
+import { addressWarnings } from "./address-warnings.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
@@ -84,7 +85,8 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors);
 	recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
-	if (!isLoopback(config.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });
+	if (!isLoopback(address.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });
+	for (const warning of await addressWarnings(config, address.host)) recorder.write("not-reachable", { hint: warning });
 
 	// Join the network right away. A shared search begins with the input "loaded", after the stored results and any imported GIMPS lists are read.
 	driver.feed({ type: "start", restored: restoreCore(database.restored, key) });

@@ -2,11 +2,13 @@
 // with that topic, and connects to them by their public keys.
 // Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different port (hyperdht calls it "randomized"). If both nodes are
 // behind one, it is impossible, and they need a relay (relay.ts).
+import { lookup } from "node:dns/promises";
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type HyperDHT from "hyperdht";
 import type { DhtAddress, DhtPackage, DhtServer, Query, SecretStream, ServerOptions } from "hyperdht";
-import { isLoopback } from "../../common/address.ts";
+import { isLoopback, isName } from "../../common/address.ts";
+import { reachableAddress } from "../../platform/own-addresses.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
 
@@ -53,7 +55,8 @@ export class Rendezvous {
 
 	/** Joins the DHT with new sockets, at the start or because the machine may have changed networks. Closes all existing DHT connections. */
 	async restart(): Promise<void> {
-		const { package: Dht, bootstrap, seed, isDiscoverable, admits, onAccepted } = this.#options;
+		const { package: Dht, seed, isDiscoverable, admits, onAccepted } = this.#options;
+		const bootstrap = this.#options.bootstrap && (await Promise.all(this.#options.bootstrap.map(asOthersReachIt)));
 		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
 		await this.#dht?.destroy({ force: true });
 		if (this.#isClosed) return;
@@ -149,4 +152,14 @@ export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffe
 	return createHmac("sha256", networkKey ?? "")
 		.update(`gimps-node topic ${PROTOCOL_VERSION}\n${name}`)
 		.digest();
+}
+
+/**
+ * Debian resolves a machine's own name to 127.0.1.1. A node that contacted a DHT on its own machine
+ * in that way would be announced with a loopback address, so it uses the machine's network address.
+ */
+async function asOthersReachIt({ host, port }: DhtAddress): Promise<DhtAddress> {
+	if (isLoopback(host) || !isName(host)) return { host, port };
+	const resolved = await lookup(host, { family: 4 }).catch(() => undefined);
+	return { host: isLoopback(resolved?.address ?? "") ? reachableAddress() : host, port };
 }

@@ -1,0 +1,28 @@
+// Finds the mistakes in --host, --http-host and --advertise that let a node start, but keep other
+// machines from reaching it. They show only in the address that the system has really bound.
+import { lookup } from "node:dns/promises";
+import { isIPv4, isIPv6 } from "node:net";
+import { isLoopback, isName, parseAddress } from "../common/address.ts";
+import type { NodeConfig } from "../config/options.ts";
+
+/** Returns a sentence for each mistake, with its remedy. bound: the address of the node's TCP port. */
+export async function addressWarnings(
+	config: Pick<NodeConfig, "host" | "advertise" | "http" | "http-host">,
+	bound: string,
+): Promise<string[]> {
+	const warnings: string[] = [];
+	const httpHost = config["http-host"];
+	const isHttpName = config.http !== null && isName(httpHost);
+	const httpBound = isHttpName ? (await lookup(httpHost).catch(() => undefined))?.address : undefined;
+	for (const [option, host, address = ""] of [
+		["--host", config.host, bound],
+		["--http-host", httpHost, httpBound],
+	] as const)
+		// Debian's /etc/hosts gives a machine's own name the address 127.0.1.1.
+		if (!isLoopback(host) && isLoopback(address))
+			warnings.push(`${host} is ${address} here, which is a loopback address; give ${option} 0.0.0.0`);
+	const advertised = parseAddress(config.advertise ?? "")?.host ?? "";
+	if (isIPv4(bound) && isIPv6(advertised))
+		warnings.push(`it advertises the IPv6 address ${advertised}, but listens only on IPv4; give --host ::`);
+	return warnings;
+}
