@@ -38,6 +38,12 @@ export class Claims {
 		return credited !== null && this.#dependencies.takesPrecedence(message, credited);
 	}
 
+	/** Whether a larger prime has been accepted, or has been announced and is on the list of known primes. */
+	knowsPrimeAbove(exponent: number): boolean {
+		if (this.#dependencies.primes.largest.exponent > exponent) return true;
+		return [...this.#byExponent.keys()].some((claimed) => claimed > exponent && isKnownMersenne(claimed));
+	}
+
 	/** Returns true if the claim is new and was queued for a decision. */
 	add(message: Prime): boolean {
 		const { data: exponent } = message;

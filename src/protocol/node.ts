@@ -8,6 +8,7 @@
 //   outbox.ts    on the way out: sends each peer what it understands, and introduces peers to each other
 //
 // The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol, and leave as "shared-message" outputs for src/search.
+import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { SHARED_VERSION, versionOf } from "../search/payloads.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
 import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Verdict } from "./base/events.ts";
@@ -324,13 +325,22 @@ export class Node {
 		const { primes, peers } = this.base;
 		const { primeTtl, timing } = this.#options;
 		const claim = this.#takeClaim(exponent);
-		if (claim === undefined && !isOutOfOrder) return this.#toBase(now, { type: "found", exponent });
+		if (claim === undefined && !isOutOfOrder)
+			return this.claims.knowsPrimeAbove(exponent) ? this.#onOvertaken(now, exponent) : this.#toBase(now, { type: "found", exponent });
 		// The base protocol expects only finds of the next prime that nobody has announced. For any other find, do what it would do: pause the search, accept
 		// the prime, and announce it if it is new.
 		if (!primes.isVerified(exponent) && timing.generateEveryMs > 0) this.#toBase(now, { type: "search-ended" });
 		const message = claim ?? this.base.createPrime(primeTtl, exponent);
 		this.#toBase(now, { type: "verdict", claim: message, verdict: "prime" });
 		if (claim === undefined) this.#outbox.send(now, peers.linked(), message);
+	}
+
+	/** The base protocol announces only primes above the largest one. A smaller one that took real work is still logged and stored. */
+	#onOvertaken(now: number, exponent: number): void {
+		const { isSearching, testedUpTo } = this.base.primes;
+		const isWorthKeeping = exponent >= MIN_SHARED_EXPONENT;
+		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping) return this.#toBase(now, { type: "overtaken", exponent });
+		this.#toBase(now, { type: "verdict", claim: this.base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
 	}
 
 	/** Returns the PRIME that announced this exponent, if any, and removes it from the queue of claims. */

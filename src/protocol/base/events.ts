@@ -78,6 +78,8 @@ export type Input =
 	| { readonly type: "evict"; readonly peer: number }
 	/** The search found the next Mersenne prime. */
 	| { readonly type: "found"; readonly exponent: number }
+	/** The search found a prime that is not worth announcing, because a larger one is known. It continues without a pause. */
+	| { readonly type: "overtaken"; readonly exponent: number }
 	/** The search has ended. The next run of the generate routine starts it again. */
 	| { readonly type: "search-ended" }
 	/** Considers a claim without forwarding it: it is accepted at once if the exponent is already verified, and checked otherwise. */

@@ -60,6 +60,8 @@ export class BaseNode {
 				return this.#evictPeer(now, this.peers.get(input.peer));
 			case "found":
 				return this.#onFound(now, input.exponent);
+			case "overtaken":
+				return this.primes.onOvertaken(input.exponent);
 			case "search-ended":
 				return void (this.primes.isSearching = false);
 			case "claim":

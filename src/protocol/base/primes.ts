@@ -69,6 +69,17 @@ export class Primes {
 		return true;
 	}
 
+	onOvertaken(exponent: number): void {
+		this.markVerified(exponent, /* isTested */ true);
+		this.#searchAbove(exponent);
+	}
+
+	#searchAbove(exponent: number): void {
+		if (exponent <= this.testedUpTo) return;
+		this.testedUpTo = exponent;
+		if (this.isSearching) this.#emit({ type: "search", above: exponent });
+	}
+
 	onVerdict(now: number, claim: Prime, verdict: Verdict): void {
 		const facts = { exponent: claim.data, originator: claim.msg_originator };
 		if (verdict === "composite") return this.#emit(event("claim-refuted", facts));
@@ -91,10 +102,7 @@ export class Primes {
 			if (exponent >= this.largest.exponent) this.largest = { exponent, finder, message };
 			this.#emit({ type: "record", exponent, finder, message, isTested });
 		}
-		if (isTested && exponent > this.testedUpTo) {
-			this.testedUpTo = exponent;
-			if (this.isSearching) this.#emit({ type: "search", above: exponent });
-		}
+		if (isTested) this.#searchAbove(exponent);
 		if (isCredited) this.#reportCredit(message, isLarger, previous);
 		if (!isTested || this.reported.has(exponent)) return;
 		this.reported.add(exponent);
