@@ -44,7 +44,10 @@ const EMPTY_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten:
 
 export function createCore(options: CoreOptions, dependencies: CoreDependencies): Core {
 	const { search, searchOptions } = options;
-	if (search === "alone") return new Core(new Node({ ...options, key: null }, dependencies), { alone: new SoloSearch(searchOptions) });
+	if (search === "alone")
+		return new Core(new Node({ ...options, key: null, searchesUpTo: searchOptions.to }, dependencies), {
+			alone: new SoloSearch(searchOptions),
+		});
 	const shared = new SharedSearch(searchOptions, dependencies);
 	const evidenceFor = (exponent: number, key: string): number => shared.finders.scoreOf(exponent, key);
 	return new Core(new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), { shared });

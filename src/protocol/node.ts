@@ -79,6 +79,8 @@ export class Node {
 		switch (input.type) {
 			case "start":
 				for (const prime of input.restored.primes) this.#restorePrime(prime);
+				// A stored prime may come from a run with another range, so it does not show that this range was tested up to it.
+				if (this.#hasRange) this.base.primes.testedUpTo = 2;
 				this.#toBase(now, { type: "start" });
 				return this.links.start(now, input.restored.peers);
 			case "timer":
@@ -335,12 +337,16 @@ export class Node {
 		if (claim === undefined) this.#outbox.send(now, peers.linked(), message);
 	}
 
-	/** The base protocol announces only primes above the largest one. A smaller one that took real work is still logged and stored. */
+	/** The base protocol announces only primes above the largest one. A smaller one is still logged and stored if it took real work, or lies in a range that the user chose. */
 	#onOvertaken(now: number, exponent: number): void {
 		const { isSearching, testedUpTo } = this.base.primes;
-		const isWorthKeeping = exponent >= MIN_SHARED_EXPONENT;
+		const isWorthKeeping = this.#hasRange || exponent >= MIN_SHARED_EXPONENT;
 		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping) return this.#toBase(now, { type: "overtaken", exponent });
 		this.#toBase(now, { type: "verdict", claim: this.base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
+	}
+
+	get #hasRange(): boolean {
+		return typeof this.#options.searchesUpTo === "number";
 	}
 
 	/** Returns the PRIME that announced this exponent, if any, and removes it from the queue of claims. */

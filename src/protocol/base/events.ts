@@ -13,6 +13,8 @@ export interface Options {
 	readonly timing: Timing;
 	/** Whether the node searches for primes itself. */
 	readonly searches: boolean;
+	/** The last exponent of the search, if it has one. A prime beyond it says nothing about the range, and so does not move the search. */
+	readonly searchesUpTo?: number | null;
 	/** The ids of configured peers. They start out on the peer list, and are evicted if they stay silent. */
 	readonly assumedAlive: readonly number[];
 }

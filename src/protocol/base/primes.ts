@@ -1,7 +1,7 @@
 // The Mersenne primes that a node knows, by exponent: which are verified, who is credited with finding each, and which is the largest. node.ts reports finds
 // and verdicts here, and this class emits the resulting outputs: records to store, events for the log, and orders for the search.
 // A peer's claim alone never counts. This node verifies a prime by testing it (checking a proof counts as a test), or else by the list of known primes.
-import { type AcceptedPrime, event, type Output, type Rules, type Verdict } from "./events.ts";
+import { type AcceptedPrime, event, type Options, type Output, type Rules, type Verdict } from "./events.ts";
 import { FOUND_TOGETHER_MS } from "./limits.ts";
 import type { Prime } from "./messages.ts";
 
@@ -13,6 +13,7 @@ interface Credit {
 
 export class Primes {
 	readonly #ownId: number;
+	readonly #searchesUpTo: number;
 	readonly #takesPrecedence: Rules["takesPrecedence"];
 	readonly #emit: (output: Output) => void;
 	/** The verified exponents. The value is true if this node tested the exponent, and false if it only looked it up. */
@@ -25,8 +26,13 @@ export class Primes {
 	testedUpTo = 2;
 	isSearching = false;
 
-	constructor(ownId: number, takesPrecedence: Rules["takesPrecedence"], emit: (output: Output) => void) {
+	constructor(
+		{ id: ownId, searchesUpTo }: Pick<Options, "id" | "searchesUpTo">,
+		takesPrecedence: Rules["takesPrecedence"],
+		emit: (output: Output) => void,
+	) {
 		this.#ownId = ownId;
+		this.#searchesUpTo = searchesUpTo ?? Infinity;
 		this.#takesPrecedence = takesPrecedence;
 		this.#emit = emit;
 		this.largest = { exponent: 2, finder: ownId, message: null };
@@ -75,7 +81,7 @@ export class Primes {
 	}
 
 	#searchAbove(exponent: number): void {
-		if (exponent <= this.testedUpTo) return;
+		if (exponent <= this.testedUpTo || exponent > this.#searchesUpTo) return;
 		this.testedUpTo = exponent;
 		if (this.isSearching) this.#emit({ type: "search", above: exponent });
 	}
