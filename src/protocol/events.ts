@@ -66,8 +66,8 @@ export type NodeInput =
 	| { readonly type: "verdict"; readonly exponent: number; readonly verdict: Base.Verdict }
 	/** The search has found a Mersenne prime. isOutOfOrder: the shared search found it, which does not test exponents strictly in order. */
 	| { readonly type: "found"; readonly exponent: number; readonly isOutOfOrder?: boolean }
-	/** The shared search has confirmed a prime that another node published. */
-	| { readonly type: "confirmed"; readonly exponent: number }
+	/** The shared search has confirmed a prime that another node published, in the journal of the key `claimant`. */
+	| { readonly type: "confirmed"; readonly exponent: number; readonly claimant?: string | undefined }
 	| Extract<Base.Input, { readonly type: "timer" | "search-ended" | "sleep" | "wake-up" | "reset" }>;
 
 /** A link, and the id of the node at its other end. Until that node has sent its id, this is a guess, such as the dialled port. */

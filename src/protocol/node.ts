@@ -20,6 +20,7 @@ import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustom
 import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
 import { Keys } from "./keys.ts";
 import { TEST_BROADCAST_RATE } from "./limits.ts";
+import { idOfKey } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { Links, peersAssumedAlive } from "./links/links.ts";
 import { type AnyMessage, isSharedType, isSigned, type PrimeMessage } from "./messages/kinds.ts";
@@ -104,7 +105,7 @@ export class Node {
 			case "verified":
 				if (!awake) return void this.#postponed.push(input);
 				if (input.type === "verified") return this.#onSignatureVerified(now, input.id, input.isValid);
-				if (input.type === "confirmed") return this.#onConfirmed(now, input.exponent);
+				if (input.type === "confirmed") return this.#onConfirmed(now, input.exponent, input.claimant);
 				return this.#onFound(now, input.exponent, input.isOutOfOrder ?? false);
 			case "search-ended":
 			case "sleep":
@@ -355,9 +356,14 @@ export class Node {
 	}
 
 	/** The shared search has confirmed a prime that another node published in its results. There may be no PRIME message that names the finder. */
-	#onConfirmed(now: number, exponent: number): void {
+	#onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
+		if (!this.claims.knowsPrimeAbove(exponent)) {
+			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence over the substitute, which is unsigned and has a high id.
+			if (claimant === undefined) return this.#onFound(now, exponent, /* isOutOfOrder */ true);
+			return this.#toBase(now, { type: "verdict", claim: substitutePrime(exponent, idOfKey(claimant)), verdict: "prime" });
+		}
 		this.base.primes.markVerified(exponent, /* isTested */ true);
 		this.base.primes.reported.add(exponent);
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));
@@ -374,9 +380,12 @@ export class Node {
 
 	/** Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was not stored, a substitute names the finder. */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
-		const substitute = { msg_type: "PRIME", msg_id: 0, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent } as const;
 		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the find as long past.
-		this.base.handle(-Infinity, { type: "verdict", claim: message ?? substitute, verdict: isTested ? "prime" : "known" });
+		this.base.handle(-Infinity, {
+			type: "verdict",
+			claim: message ?? substitutePrime(exponent, finder),
+			verdict: isTested ? "prime" : "known",
+		});
 	}
 
 	/** Starts over without links, learned peers, claims or a largest prime. Keeps the message counter, the verified exponents and the penalty points. */
@@ -390,4 +399,9 @@ export class Node {
 		this.#outbox.reset();
 		this.links.start(now, []);
 	}
+}
+
+/** Stands in for a PRIME that this node does not have. The exponent serves as the msg_id, so that all nodes make the same message. */
+function substitutePrime(exponent: number, finder: number): PrimeMessage {
+	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent };
 }
