@@ -147,7 +147,7 @@ export class Links extends Map<number, PeerLink> {
 			// Another link has proved a key for this id. Until this link proves the same key, it stays unbound and only its KEY and PROOF are handled.
 			this.#sendIdentity(link, link.keyProof.request());
 			// This link may time out without a proof. Note who is at the address, so that it is not redialled while the other link is open.
-			if (direction === "dialled") this.addressBook.tcp.addLearned(now, address, { id, wasLinked: false, learnedFrom: "public" });
+			if (direction === "dialled") this.addressBook.tcp.onIdTaken(address, id);
 			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.onIdentityMessage(now, link, message);
 		} else this.#bind(now, link, id);
 	}

@@ -82,7 +82,8 @@ export class TcpAddresses {
 		if (entry !== undefined) {
 			entry.learnedFrom = nearer(entry.learnedFrom, learned.learnedFrom);
 			entry.wasLinked ||= learned.wasLinked;
-			if (!entry.hasAnswered) entry.id = learned.id;
+			// A configured address is not dialled while its node is linked. So what peers say about that node counts only if its id is the port, as usual.
+			if (!entry.hasAnswered && (!entry.isConfigured || address.endsWith(`:${learned.id}`))) entry.id = learned.id;
 			const retryAt = Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs);
 			if (entry.state !== "idle" || entry.dueAt <= retryAt) return;
 			entry.dueAt = retryAt;
@@ -104,6 +105,12 @@ export class TcpAddresses {
 		for (const entry of this.#where((other) => other.id === id && !other.isConfigured))
 			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle") this.entries.delete(entry.address);
 		this.#updateNextDue();
+	}
+
+	/** The node at a dialled address has sent an id that another link holds. The address is not dialled again while that link is open. */
+	onIdTaken(address: string, id: number): void {
+		const entry = this.entries.get(address);
+		if (entry !== undefined && !entry.hasAnswered) entry.id = id;
 	}
 
 	/** The address leads to this node's own id. A configured one is tried again much later, and a learned one is dropped. */
@@ -136,7 +143,7 @@ export class TcpAddresses {
 		return addresses;
 	}
 
-	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time. */
+	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time, unless a peer could hide a configured address by that. */
 	#choose(now: number, candidates: readonly Entry[], wantedLinks: number): string[] {
 		const addresses: string[] = [];
 		const active = this.#where(({ state }) => state !== "idle");
@@ -145,7 +152,7 @@ export class TcpAddresses {
 		const linkCount = active.filter(({ failures }) => failures === 0).length;
 		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
 		for (const entry of candidates.toSorted((a, b) => Number(b.isConfigured) - Number(a.isConfigured) || a.dueAt - b.dueAt)) {
-			if (entry.id !== null && activeIds.has(entry.id)) continue;
+			if (entry.id !== null && activeIds.has(entry.id) && !entry.isConfigured) continue;
 			const isRotation = entry === rotation?.to;
 			if (!entry.isConfigured) {
 				if (!isRotation && linkCount + addresses.length >= wantedLinks) continue;
