@@ -19,6 +19,9 @@ export const CONTENDER_TIMEOUT_MS = 2_000;
 /** How many other peers a new peer is introduced to at once, at most. */
 export const MAX_INTRODUCTIONS = 16;
 
+/** How many messages are kept while a link waits for the proof of a key: enough for a greeting with all its introductions. */
+export const MAX_HELD_MESSAGES = 2 * MAX_INTRODUCTIONS;
+
 /** A node dials until it has opened this many TCP links. With those that others open it has 16 on average, so three hops reach most of 1,000 nodes. */
 export const DIALLED_LINKS = 8;
 /** The minimum and maximum of links over the DHT (distributed hash table). Even six random links per node would keep a million nodes connected. */

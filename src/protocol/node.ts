@@ -138,6 +138,11 @@ export class Node {
 		const sender = received.kind === "message" ? received.message.msg_forwarder : received.forwarder;
 		const isFirst = link.peer === null;
 		if (!this.links.acceptSender(now, link, sender, message)) return;
+		// The search learns of the link only with the greeting, so a message for the search has to wait for that.
+		if (isFirst && message !== null && isSharedType(message.msg_type)) {
+			link.heldMessages.push(message);
+			return this.#greet(now, link, message);
+		}
 		if (received.kind === "message") this.#onMessage(now, link, received.message);
 		else {
 			this.#toBase(now, { type: "alive", peer: sender });
@@ -200,6 +205,10 @@ export class Node {
 		this.#replyLink = null;
 		this.#outbox.greet(link, first);
 		this.#emit({ type: "linked", partner: link.recipient });
+		// Among the held messages is the peer's first HAVE, which it does not repeat.
+		for (const message of link.heldMessages.splice(0))
+			if (link.isOpen && message.msg_type !== "PING" && message.msg_type !== "PONG")
+				this.#onReceived(now, link, { kind: "message", message });
 	}
 
 	/** Hands a PING, PONG or PRIME to the base protocol, or to the user's own respond function. */

@@ -9,7 +9,7 @@ import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
 import { event, type LinkOpened, type NodeDependencies, type NodeOptions, type NodeOutput, type RestoredNode } from "../events.ts";
 import type { Keys } from "../keys.ts";
-import { BAN_MS } from "../limits.ts";
+import { BAN_MS, MAX_HELD_MESSAGES } from "../limits.ts";
 import { type AnyMessage, type IdentityMessage, type IdentityPayload, KINDS, type MessageType } from "../messages/kinds.ts";
 import { AddressBook } from "./address-book.ts";
 import { DuplicateLinks } from "./duplicate-links.ts";
@@ -149,6 +149,7 @@ export class Links extends Map<number, PeerLink> {
 			// This link may time out without a proof. Note who is at the address, so that it is not redialled while the other link is open.
 			if (direction === "dialled") this.addressBook.tcp.onIdTaken(address, id);
 			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.onIdentityMessage(now, link, message);
+			else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
 		} else this.#bind(now, link, id);
 	}
 

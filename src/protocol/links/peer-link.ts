@@ -5,7 +5,7 @@ import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { Liveness } from "../base/peers.ts";
 import type { LinkOpened, Recipient, LinkPath } from "../events.ts";
 import { FIRST_MESSAGE_TIMEOUT_MS } from "../limits.ts";
-import type { MessageType } from "../messages/kinds.ts";
+import type { AnyMessage, MessageType } from "../messages/kinds.ts";
 import { KeyProof, type Prover } from "./key-proof.ts";
 
 export class PeerLink extends Liveness {
@@ -21,6 +21,8 @@ export class PeerLink extends Liveness {
 	standby: PeerLink | null = null;
 	/** True while this link claims the peer id of an earlier link without a proof, and a PING is testing whether the earlier link still works. */
 	isContender = false;
+	/** Messages that arrived while the link had to wait for the proof of its peer's key. They are handled once it is bound. */
+	readonly heldMessages: AnyMessage[] = [];
 	/** The number of protocol violations so far. */
 	faults = 0;
 	/** The shortest time in which the peer has answered a PING; infinity before the first answer. */
