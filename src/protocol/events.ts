@@ -117,7 +117,8 @@ interface NodeEvents extends Base.Events {
 		readonly way?: LinkPath;
 		readonly key?: string;
 	};
-	readonly "link-closed": { readonly peer: number; readonly reason: string; readonly faults: number };
+	/** still_linked: only if another link to the peer remains. */
+	readonly "link-closed": { readonly peer: number; readonly reason: string; readonly faults: number; readonly still_linked?: true };
 	readonly "dial-failed": { readonly address: string; readonly reason: string };
 	/** The first failure to reach a configured peer. The loss of a peer that was connected is reported as "link-closed" instead. */
 	readonly "peer-missed": { readonly address: string; readonly reason: string };

@@ -264,9 +264,10 @@ export class Links extends Map<number, PeerLink> {
 			return;
 		}
 		this.#emit({ type: "unlinked", link: linkNumber });
-		this.#emit(event("link-closed", { peer: link.peer, reason, faults: link.faults }));
 		this.#duplicates.remove(link);
-		if (this.linkTo(link.peer) === undefined) this.#toBase(now, { type: "unlinked", peer: link.peer });
+		const isStillLinked = this.linkTo(link.peer) !== undefined;
+		this.#emit(event("link-closed", { peer: link.peer, reason, faults: link.faults, ...(isStillLinked && { still_linked: true }) }));
+		if (!isStillLinked) this.#toBase(now, { type: "unlinked", peer: link.peer });
 	}
 
 	/** Tells the address book that a dial or link has ended, unless a second DHT link to the node is open. True for a configured peer's first failure. */
