@@ -52,6 +52,7 @@ export class Partners {
 		if (!partner.isActive) this.#active = null;
 		partner.isActive = true;
 		partner.checksum = sum ?? partner.checksum;
+		partner.heads.makeRoom(heads.length);
 		for (const [key, seq] of heads) partner.heads.set(key, seq);
 	}
 
@@ -98,6 +99,12 @@ class Heads {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
 		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS) this.#byUnknownKey.set(key, seq);
+	}
+
+	/** If this many unknown keys would not fit, frees the places of those whose journals have arrived in the meantime. */
+	makeRoom(count: number): void {
+		if (this.#byUnknownKey.size + count <= MAX_UNKNOWN_KEYS) return;
+		for (const key of this.#byUnknownKey.keys()) this.set(key, this.get(key));
 	}
 
 	raise(key: string, seq: number): void {
