@@ -3,7 +3,7 @@
 //	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
 //
 // What differs between these environments is passed in: the clock, and the functions that perform the outputs.
-// The driver also enforces write-ahead order. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
+// The driver also enforces write-ahead order. Writes run one at a time. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
 // so that peers do not learn of a result that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
@@ -58,12 +58,13 @@ const WRITE_RETRY_INTERVAL_MS = 5_000;
 /** Enough for minutes of gossip in a busy network. */
 const MAX_QUEUE_LENGTH = 10_000;
 
-/** Marks the place of a write in the queue. Writes may finish in any order. */
-interface PendingWrite {
-	readonly type: "writing";
-	isStored: boolean;
+interface Write {
+	readonly type: "write";
+	readonly records: Records;
+	readonly isDurable: boolean;
 }
 type Send = Extract<Output, { readonly type: "send" }>;
+type Queued = Write | Send | Extract<Output, { readonly type: "read-batches" }>;
 type AnyHandlers = Readonly<Partial<Record<Output["type"], (output: Output) => void>>>;
 
 export class Driver {
@@ -71,18 +72,22 @@ export class Driver {
 	readonly #core: Pick<Core, "handle" | "timerAt">;
 	readonly #dependencies: DriverDependencies;
 	readonly #handlers: AnyHandlers;
-	/** Writes and the messages that wait for them, in the order in which the core emitted them. */
-	readonly #queue: (PendingWrite | Send)[] = [];
+	/** The writes, reads and messages that wait for the current write, in the order in which the core emitted them. */
+	readonly #queue: Queued[] = [];
+	#currentWrite: Write | null = null;
+	#isWaitingForRetry = false;
+	/** Guards #workOffQueue() against storage that answers at once. */
+	#isWorking = false;
 	#isFailing = false;
 	#droppedMessages = 0;
 	#isStopped = false;
 	readonly #onTimer = (): void => this.feed({ type: "timer" });
 
 	constructor(core: Pick<Core, "handle" | "timerAt">, dependencies: DriverDependencies) {
-		const { connections, storage, signatures, engine, proofs } = dependencies;
+		const { connections, signatures, engine, proofs } = dependencies;
 		this.#core = core;
 		this.#dependencies = dependencies;
-		this.#handlers = { ...connections, ...storage, ...signatures, ...engine, ...proofs } as AnyHandlers;
+		this.#handlers = { ...connections, ...signatures, ...engine, ...proofs } as AnyHandlers;
 	}
 
 	feed(input: Input): void {
@@ -93,16 +98,21 @@ export class Driver {
 		clock.setTimer(this.#core.timerAt(), this.#onTimer);
 	}
 
-	/** From here on inputs are ignored and no message is sent. */
+	/** From here on inputs are ignored and no message is sent. The remaining writes are handed to the storage, which gets one last chance for each. */
 	stop(): void {
+		if (this.#isStopped) return;
 		this.#isStopped = true;
+		const failed = this.#isWaitingForRetry ? this.#currentWrite : null;
+		for (const item of [failed, ...this.#queue.splice(0)])
+			if (item?.type === "write") this.#dependencies.storage?.write(item.records, item.isDurable, () => {});
 	}
 
 	#perform(output: Output, now: number): void {
 		if (output.type === "send")
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
-		if (output.type === "record") this.#store({ primes: [output] }, /* isDurable */ true);
-		else if (output.type === "store") this.#store(output.change, output.isDurable);
+		if (output.type === "record") this.#enqueue({ type: "write", records: { primes: [output] }, isDurable: true });
+		else if (output.type === "store") this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
+		else if (output.type === "read-batches") this.#enqueue(output);
 		else this.#handlers[output.type]?.(output);
 		this.#dependencies.observer.performed(output, now);
 	}
@@ -115,44 +125,51 @@ export class Driver {
 
 	/** Sends once all earlier writes have finished. If the queue is full, the message is dropped; after a failure, "keeping-recovered" reports how many were. */
 	#sendAfterRecords(output: Send): void {
-		if (this.#queue.length === 0) this.#send(output, this.#dependencies.clock.now());
-		else if (this.#queue.length < MAX_QUEUE_LENGTH) this.#queue.push(output);
+		if (this.#queue.length < MAX_QUEUE_LENGTH) this.#enqueue(output);
 		else this.#droppedMessages++;
 	}
 
-	#store(records: Records, isDurable: boolean): void {
-		const { storage, clock, observer } = this.#dependencies;
-		if (storage === undefined) return;
-		const writing: PendingWrite = { type: "writing", isStored: false };
-		this.#queue.push(writing);
-		// A failed write is repeated until it succeeds.
-		const onDone: Done = (error) => {
-			if (error === null) {
-				writing.isStored = true;
-				return this.#flushQueue();
-			}
-			if (!this.#isFailing) {
-				observer.write("keeping-failed", { reason: error.message });
-				this.feed({ type: "storage", works: false });
-			}
-			this.#isFailing = true;
-			clock.after(WRITE_RETRY_INTERVAL_MS, () => storage.write(records, isDurable, onDone));
-		};
-		storage.write(records, isDurable, onDone);
+	#enqueue(item: Queued): void {
+		this.#queue.push(item);
+		this.#workOffQueue();
 	}
 
-	/** Sends the messages up to the first unfinished write. Reports that storage has recovered once no write is left. */
-	#flushQueue(): void {
-		while (this.#queue.length > 0) {
-			const first = this.#queue[0]!;
-			if (first.type === "writing" && !first.isStored) return;
-			this.#queue.shift();
-			if (first.type === "send") this.#send(first, this.#dependencies.clock.now());
+	/** Performs what is queued, in order, until a write has to be waited for. Reports that storage has recovered once nothing is left. */
+	#workOffQueue(): void {
+		if (this.#isWorking) return;
+		const { clock, observer, storage } = this.#dependencies;
+		this.#isWorking = true;
+		while (this.#currentWrite === null && this.#queue.length > 0) {
+			const item = this.#queue.shift()!;
+			if (item.type === "send") this.#send(item, clock.now());
+			else if (item.type === "write") this.#write(item);
+			else storage?.["read-batches"](item);
 		}
-		if (!this.#isFailing) return;
+		this.#isWorking = false;
+		if (!this.#isFailing || this.#currentWrite !== null) return;
 		this.#isFailing = false;
-		this.#dependencies.observer.write("keeping-recovered", { lost: this.#droppedMessages });
-		this.feed({ type: "storage", works: true });
+		observer.write("keeping-recovered", { lost: this.#droppedMessages });
 		this.#droppedMessages = 0;
+		this.feed({ type: "storage", works: true });
+	}
+
+	/** A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition could replace a newer value by an older one. */
+	#write(write: Write): void {
+		const { storage, clock, observer } = this.#dependencies;
+		if (storage === undefined || this.#isStopped) return;
+		this.#currentWrite = write;
+		this.#isWaitingForRetry = false;
+		storage.write(write.records, write.isDurable, (error) => {
+			if (error === null) {
+				this.#currentWrite = null;
+				return this.#workOffQueue();
+			}
+			this.#isWaitingForRetry = true;
+			clock.after(WRITE_RETRY_INTERVAL_MS, () => this.#write(write));
+			if (this.#isFailing) return;
+			this.#isFailing = true;
+			observer.write("keeping-failed", { reason: error.message });
+			this.feed({ type: "storage", works: false });
+		});
 	}
 }
