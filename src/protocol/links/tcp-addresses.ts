@@ -143,16 +143,17 @@ export class TcpAddresses {
 		return addresses;
 	}
 
-	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time, unless a peer could hide a configured address by that. */
+	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time, but a learned address never holds up a configured one. */
 	#choose(now: number, candidates: readonly Entry[], wantedLinks: number): string[] {
 		const addresses: string[] = [];
 		const active = this.#where(({ state }) => state !== "idle");
 		const activeIds = new Set(active.map(({ id }) => id));
+		const configuredIds = new Set(active.filter(({ isConfigured }) => isConfigured).map(({ id }) => id));
 		// A redial after a failure does not count as a link, so that a node whose own peers are unreachable looks for others.
 		const linkCount = active.filter(({ failures }) => failures === 0).length;
 		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
 		for (const entry of candidates.toSorted((a, b) => Number(b.isConfigured) - Number(a.isConfigured) || a.dueAt - b.dueAt)) {
-			if (entry.id !== null && activeIds.has(entry.id) && !entry.isConfigured) continue;
+			if (entry.id !== null && (entry.isConfigured ? configuredIds : activeIds).has(entry.id)) continue;
 			const isRotation = entry === rotation?.to;
 			if (!entry.isConfigured) {
 				if (!isRotation && linkCount + addresses.length >= wantedLinks) continue;
@@ -162,6 +163,7 @@ export class TcpAddresses {
 			entry.state = "dialling";
 			entry.dialledAt = now;
 			activeIds.add(entry.id);
+			if (entry.isConfigured) configuredIds.add(entry.id);
 			addresses.push(entry.address);
 		}
 		return addresses;
