@@ -34,7 +34,7 @@ import type { Logger } from "./reports/log.ts";
 import type { LogName } from "./reports/log-lines.ts";
 import { withReloading } from "./respond-file.ts";
 import { SharedChecks } from "./shared-checks.ts";
-import { SystemClock } from "./system-clock.ts";
+import { SystemClock, unixSeconds } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
 /** Keeps a worker busy: it tests up to eight small exponents at a time, and the next ones should already be waiting. */
@@ -60,6 +60,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const { database, identity, searchEngine, checkEngine, respond } = resources;
 	const clock = new SystemClock();
 	const recorder = new EventRecorder(resources.log, clock.now);
+	recorder.messageLog.restore(database.restored.primes, unixSeconds(clock.now()));
 	/** Stopping the node makes running work fail, which is not worth logging. */
 	const logFailure = (name: LogName, facts: object): void => {
 		if (!isStopping()) recorder.write(name, facts);
@@ -207,7 +208,7 @@ export function nodeFolder(config: NodeConfig): string {
 	return join(config["data-dir"], `node-${config.id ?? config.port}`);
 }
 
-function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Identity): CoreOptions {
+export function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Pick<Identity, "publicKey">): CoreOptions {
 	const { host, port, workers, from, to, "double-check": doubleCheck } = config;
 	return {
 		id,

@@ -138,6 +138,19 @@ test("a prime that cannot be stored is announced only after a later attempt has 
 	expect(fixture.logged).toEqual(["ENOSPC", "recovered, lost 0"]);
 });
 
+test("no write overtakes one that has failed, and a node that stops tries all of them once more", () => {
+	const fixture = new Fixture();
+	fixture.onWrite = (done) => done(new Error("ENOSPC"));
+	fixture.driver.feed(found(3));
+	fixture.clock.runUntil(12_500);
+	fixture.onWrite = (done) => done(null);
+	fixture.driver.feed(found(5));
+	expect(fixture.stored).toEqual([]);
+	fixture.driver.stop();
+	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
+	expect(fixture.stored).toEqual([3, 5]);
+});
+
 test("a limited number of messages waits for the storage", () => {
 	const fixture = new Fixture();
 	fixture.onWrite = (done) => done(new Error("ENOSPC"));
@@ -151,6 +164,7 @@ test("a limited number of messages waits for the storage", () => {
 	expect(fixture.primesSent).toEqual([2]);
 	fixture.onWrite = (done) => done(null);
 	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
-	expect(fixture.primesSent.length).toBe(MAX_QUEUE_LENGTH);
+	// The first hello was sent before the storage failed.
+	expect(fixture.primesSent.length).toBe(1 + MAX_QUEUE_LENGTH);
 	expect(fixture.logged.at(-1)).toMatch(/lost [1-9]/);
 });

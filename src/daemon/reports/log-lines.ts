@@ -63,7 +63,11 @@ export const LOG_LINES = {
 		"respond-reloaded": { sentence: "loaded the new version of its respond function" },
 		reset: { text: "node reset", tone: "gone", sentence: "was reset, but keeps its key and its results" },
 		"link-opened": { isRateLimited: true, sentence: "connected to {peer}[ over the internet ({way})]" },
-		"link-closed": { isRateLimited: true, sentence: "lost its connection to {peer}: {reason}" },
+		"link-closed": {
+			isRateLimited: true,
+			sentence: (fact) =>
+				fact("still_linked") === "true" ? "closed one of two connections to {peer}: {reason}" : "lost its connection to {peer}: {reason}",
+		},
 		"peer-joined": { isRateLimited: true, tone: "peer", sentence: "met {peer}" },
 		"peer-evicted": {
 			isRateLimited: true,

@@ -52,6 +52,11 @@ export class MessageLog {
 		for (const listener of this.#listeners) listener(entry);
 	}
 
+	/** Lists the primes that were accepted before a restart. Their times are not stored, so they get that of the start. */
+	restore(primes: readonly Omit<Discovery, "timestamp">[], timestamp: number): void {
+		for (const { exponent, finder } of primes) pushBounded(this.acceptedPrimes, { exponent, finder, timestamp }, MAX_LISTED_PRIMES);
+	}
+
 	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
 	discovered(discovery: Discovery): void {
 		const { exponent, finder, timestamp } = discovery;
