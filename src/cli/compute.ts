@@ -26,7 +26,7 @@ async function runTask<Result>(
 ): Promise<Result | undefined> {
 	const progress = json ? undefined : progressLine({ stream: process.stderr });
 	const result = await withEngine({ ...settings, onLog: (line) => progress?.log(line) }, (engine, signal) =>
-		task(engine, { signal, onProgress: progress?.show }),
+		task(engine, { signal, onProgress: progress?.show, onStep: progress?.show }),
 	);
 	if (result === undefined) {
 		const next = settings.isReadOnly ? "" : "; the same command continues from the last save, if there is one";

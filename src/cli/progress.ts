@@ -1,6 +1,6 @@
 // Shows the progress of tests and of searches for factors: on a terminal as one line that is updated in place, otherwise as a new line every 30 s.
 import { RemainingTime } from "../common/remaining-time.ts";
-import type { FactorProgress, TestProgress } from "../engine/engine.ts";
+import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
 import { duration, plural } from "./terminal/format.ts";
 import { canDraw } from "./terminal/style.ts";
 
@@ -9,13 +9,15 @@ const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
 const CLEAR_LINE = "\r\u001B[K";
 
+export type Progress = FactorProgress | StepProgress;
+
 export interface ProgressOptions {
 	readonly stream: { readonly isTTY?: boolean; readonly columns?: number; write(text: string): unknown };
 	/** A monotonic clock in milliseconds. */
 	readonly now?: (() => number) | undefined;
 }
 
-/** Returns extra parts for the line, given the remaining time of the computation (0 if unknown). */
+/** Returns extra parts for the line, given the remaining time of the computation. */
 type ExtraParts = (secondsToGo: number) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
@@ -25,8 +27,8 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 	let isDrawn = false;
 	let lastResumeMessage = "";
 
-	function show(progress: FactorProgress, extra: ExtraParts = () => []): void {
-		if (progress.kind !== "TF" && progress.resumedAt > 0) logResumeOnce(progress);
+	function show(progress: Progress, extra: ExtraParts = () => []): void {
+		if ("iteration" in progress && progress.resumedAt > 0) logResumeOnce(progress);
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
 			// Some terminals, such as serial lines, report a width of 0.
 			stream.write(CLEAR_LINE + cutAtComma(format(progress, extra), (stream.columns || 80) - 1));
@@ -56,19 +58,20 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 	}
 
 	/** The most important parts come first, because the line may be cut. */
-	function format(progress: FactorProgress, extra: ExtraParts): string {
-		if (progress.kind === "TF") {
-			const { exponent, done, bits } = progress;
-			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...extra(0)].join(", ");
-		}
-		const { iteration, iterations, msPerIteration, roundOff, transformLength, errors, isConfirmation } = progress;
+	function format(progress: Progress, extra: ExtraParts): string {
 		const label = labelOf(progress);
 		if (estimate.label !== label) estimate = { label, smoother: new RemainingTime() };
 		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));
+		const times = [`${duration(secondsToGo)} to go`, ...extra(secondsToGo)];
+		if (progress.kind === "TF") {
+			const { exponent, done, bits } = progress;
+			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...times].join(", ");
+		}
+		if (!("iteration" in progress)) return [`${label} ${percent(progress.done, 1)}`, ...times].join(", ");
+		const { iteration, iterations, msPerIteration, roundOff, transformLength, errors, isConfirmation } = progress;
 		return [
 			`${label}${isConfirmation ? "," : ""} ${percent(iteration, iterations)}`,
-			`${duration(secondsToGo)} to go`,
-			...extra(secondsToGo),
+			...times,
 			`${msPerIteration >= 100 ? msPerIteration.toFixed(0) : msPerIteration.toPrecision(3)} ms each`,
 			`iteration ${iteration} of ${iterations}`,
 			plural(errors, "error"),
@@ -79,7 +82,9 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 	return { show, log, clear };
 }
 
-export function remainingSeconds({ iteration, iterations, msPerIteration }: TestProgress): number {
+export function remainingSeconds(progress: Progress): number {
+	if ("secondsToGo" in progress) return progress.secondsToGo;
+	const { iteration, iterations, msPerIteration } = progress;
 	return (Math.max(0, iterations - iteration) * msPerIteration) / 1_000;
 }
 
@@ -89,8 +94,9 @@ function cutAtComma(line: string, columns: number): string {
 	return line.length <= columns ? line : line.slice(0, end ?? 0);
 }
 
-function labelOf({ exponent, kind, isConfirmation }: TestProgress): string {
-	return `M${exponent} ${kind}${isConfirmation ? ", second run to confirm the prime" : ""}`;
+function labelOf(progress: Progress): string {
+	const isConfirmation = "isConfirmation" in progress;
+	return `M${progress.exponent} ${progress.kind}${isConfirmation ? ", second run to confirm the prime" : ""}`;
 }
 
 function percent(part: number, whole: number): string {

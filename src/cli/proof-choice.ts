@@ -1,14 +1,13 @@
 // Chooses the proof that a PRP test makes, so that others can check the test without repeating it. A proof of power n is checked in about 1/2^n of the
 // test's time, but the test must store 2^n intermediate values on disk. The power is the default or the user's choice, lowered if disk space is short.
-import { readdir, stat, statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { optionGroup, UsageError } from "../config/reading.ts";
 import { gib, integer } from "../config/values.ts";
 import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
+import { proofSpace } from "../engine/proof-space.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 
-const MAX_SHARE_OF_FREE_SPACE = 0.9;
 const GIB = 2 ** 30;
 
 export const PROOF_OPTIONS = optionGroup("Proof:", {
@@ -27,22 +26,23 @@ interface ProofRequest {
 	/** Returns the path of the proof file. */
 	readonly file: (power: number) => string;
 	readonly dataDir: string;
+	/** How many tests share the disk. Default: 1. */
+	readonly workers?: number;
 }
 
 /** Returns the proof's options, if any, and a description for the user. Rejects if the power is too high for the exponent, or a folder is not writable. */
-export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir }: ProofRequest) {
+export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest) {
 	const maxPower = powers.maxPower(exponent);
 	if (requested !== null && requested > maxPower) throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
-	// statfs() needs an existing folder.
 	makeFolder(dataDir);
-	const { bavail, bsize } = await statfs(dataDir);
-	// A resumed test has already written some of its intermediate values, so their space counts as available.
-	const freeBytes = bavail * bsize + (await usedBytes(powers.residueFolder(dataDir, exponent)));
-	const diskBytes = Math.min(diskGib * GIB, freeBytes * MAX_SHARE_OF_FREE_SPACE);
+	const diskBytes = Math.min(diskGib * GIB, await proofSpace({ dataDir, exponent, workers }));
 	const power = powers.powerWithin(exponent, wanted, diskBytes);
-	const lowered = power === wanted ? "" : ` instead of ${wanted}, because only ${formatBytes(diskBytes)} of disk space can be used`;
+	const lowered =
+		power === wanted
+			? ""
+			: ` instead of ${wanted}, because only ${formatBytes(diskBytes)} of disk space can be used${workers > 1 ? " for each worker" : ""}`;
 	if (power === 0) return { proof: undefined, description: `no proof${lowered}` };
 	const alternatives = [power - 1, power + 1]
 		.filter((other) => other > 0 && other <= maxPower)
@@ -53,13 +53,6 @@ export async function chooseProof({ exponent, power: requested, diskGib, file, d
 	const description = `a proof of power ${power}${lowered}: ${describeCost(exponent, power)} (${alternatives.join("; ")}); written to ${path}, ${formatBytes(powers.proofFileBytes(exponent, power))}`;
 	const proof: ProofOptions = { power, file: path };
 	return { proof, description };
-}
-
-/** Returns the total size of the files in a folder; 0 if there is no such folder. */
-async function usedBytes(folder: string): Promise<number> {
-	const names = await readdir(folder).catch(() => []);
-	const files = names.map((name) => stat(join(folder, name)).catch(() => undefined));
-	return (await Promise.all(files)).reduce((sum, file) => sum + (file?.size ?? 0), 0);
 }
 
 function describeCost(exponent: number, power: number): string {

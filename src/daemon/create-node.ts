@@ -135,6 +135,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	});
 	const proofs = new ProofFiles({
 		folder: join(nodeFolder(config), "proofs"),
+		workers: config.workers,
+		onPlan: (plan) => recorder.write("proof-planned", plan),
 		maxBytes: config["proof-disk"] * 2 ** 30,
 		engine: checkEngine,
 		feed,

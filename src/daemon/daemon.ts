@@ -21,11 +21,12 @@ import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
 import type { DaemonLog } from "./reports/log.ts";
 import { LOG_LINES } from "./reports/log-lines.ts";
 import { createControl, createView, searchedAbove } from "./reports/node-state.ts";
+import { createProgressLog } from "./reports/progress-log.ts";
 import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
 
-/** How often running tests are normally saved, and so roughly how much work a power cut costs. */
+/** How often running tests are saved, and so how much work a power cut costs. The engine saves large tests less often. */
 const SAVE_INTERVAL_SECONDS = 25;
 const MAINTENANCE_INTERVAL_MS = 60_000;
 /** The search must stay finished for this long before we report it, because a last result of another node may still be on its way. */
@@ -50,7 +51,8 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 		const { workers, threads, nice, throttle, kernel, memory } = config;
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
-		const searchEngine = await createEngine({ ...limits, dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS, onLog, onReady });
+		const saves = { dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS };
+		const searchEngine = await createEngine({ ...limits, ...saves, keepsTrying: true, onLog, onReady });
 		// Two workers, so that a peer's claim of a prime need not wait for the check of a proof. They exit soon when idle, because claims are rare.
 		const checkEngine = await createEngine({ workers: 2, threads: 1, nice, idleSeconds: 2, dataDir: join(folder, "claims"), onLog });
 		return await startNode(config, dependencies, { log, database, identity, searchEngine, checkEngine, dht, respond });
@@ -98,7 +100,11 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 
 	const sampleSpeed = (): void => recorder.searchRate.sample(node.clock.now(), node.workDone());
 	sampleSpeed();
-	timers.push(setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(), setInterval(() => maintain(node), MAINTENANCE_INTERVAL_MS).unref());
+	const logProgress = createProgressLog(recorder, node.clock.now());
+	timers.push(
+		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
+		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
+	);
 	return {
 		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
@@ -131,7 +137,10 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 	node.recorder.write("stopped", {});
 }
 
-function maintain({ core, engines, database, tests, recorder, workDone }: DaemonNode): void {
+function maintain(
+	{ core, clock, engines, database, tests, recorder, workDone }: DaemonNode,
+	logProgress: ReturnType<typeof createProgressLog>,
+): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved.
 	for (const engine of engines)
 		engine
@@ -139,11 +148,9 @@ function maintain({ core, engines, database, tests, recorder, workDone }: Daemon
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.node.links.addressBook.addressesToStore() }, { durable: false }).catch(() => {});
-	// Log the progress, since finds become rare.
-	const above = searchedAbove(core);
-	if (above === null) return;
-	const exponent = tests.running().find(({ purpose }) => purpose === "search")?.exponent ?? null;
-	recorder.write("searching", { above, exponent, tests_done: tests.testsDone, squarings: workDone().squarings });
+	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
+	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
+	logProgress({ now: clock.now(), above: searchedAbove(core), ...work });
 }
 
 /** Polls the condition, and resolves once it has been true at every poll for `durationMs`. */

@@ -181,7 +181,7 @@ function testingState({ exponent, stageProgress, overallProgress }: RunningTest,
 	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
 	// A small exponent has only reports on its stage, which then stand for the whole test. "confirmation" is the second run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
-	const overall = overallProgress ?? { stage, done: iteration / iterations, secondsToGo: eta };
+	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? { stage, done: iteration / iterations, secondsToGo: eta };
 	return {
 		exponent,
 		purpose,
@@ -190,7 +190,9 @@ function testingState({ exponent, stageProgress, overallProgress }: RunningTest,
 		ms_per_iteration: msPerIteration,
 		eta: Number(eta.toFixed(1)),
 		stage: overall.stage,
-		done: Number(overall.done.toFixed(4)),
+		step: overall.step ?? null,
+		stage_done: Number((overall.stageDone ?? overall.done).toFixed(6)),
+		done: Number(overall.done.toFixed(6)),
 		to_go: Number(overall.secondsToGo.toFixed(1)),
 	};
 }

@@ -6,10 +6,11 @@
 import { createHash } from "node:crypto";
 import { createReadStream, mkdirSync, readdirSync } from "node:fs";
 import { readdir, stat, statfs } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
-import { powerWithin, defaultPower } from "../engine/proof-power.ts";
+import { defaultPower, powerWithin, residueDiskBytes } from "../engine/proof-power.ts";
+import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { open, rename, rm, rmSync } from "../platform/retrying-files.ts";
@@ -23,7 +24,12 @@ const MAX_HEADER_BYTES = 256;
 const MAX_SHARE_OF_FREE_DISK = 0.9;
 
 interface ProofFilesOptions {
+	/** A folder in the data folder of the engine that runs the tests. */
 	readonly folder: string;
+	/** How many tests share the disk. Default: 1. */
+	readonly workers?: number;
+	/** Called for each planned proof. Power 0 means none, and `wanted` is the power if there were room. */
+	readonly onPlan?: (plan: { exponent: number; power: number; wanted: number; disk_mb: number }) => void;
 	/** Limits the stored proofs together, and separately the intermediate data of one running test. */
 	readonly maxBytes: number;
 	readonly engine: Pick<Engine, "verifyProof">;
@@ -47,7 +53,10 @@ export class ProofFiles {
 
 	/** Plans the proof of a new test. With power n it is verified about 2^n times faster than the test; a higher n needs more disk. Undefined if none fits. */
 	async plan(exponent: number): Promise<ProofOptions | undefined> {
-		const power = powerWithin(exponent, defaultPower(exponent), await this.#usableBytes());
+		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
+		const wanted = defaultPower(exponent);
+		const power = powerWithin(exponent, wanted, Math.min(maxBytes, await proofSpace({ dataDir: dirname(folder), exponent, workers })));
+		onPlan?.({ exponent, power, wanted, disk_mb: power === 0 ? 0 : Math.ceil(residueDiskBytes(exponent, power) / 1e6) });
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 

@@ -1,17 +1,23 @@
 // Implements the Engine (engine.ts) as a pool of child processes, called compute processes. Requests wait in a queue, and processes are started on
 // demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in another one. After a crash, new processes
-// use slower but safer code.
-import { type Engine, EngineError, type EngineOptions, type TestOptions } from "./engine.ts";
+// use slower but safer code. While the machine cannot run processes, the pool tries again after growing pauses.
+import { type Engine, EngineError, type EngineOptions, NoProcessError, type TestOptions } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
-import { ComputeProcess } from "./process/compute-process.ts";
+import { ComputeProcess, type ProcessEnd } from "./process/compute-process.ts";
 import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./process/messages.ts";
 
 /** A job fails when its count of deaths (see Job) reaches this number. */
 const MAX_DEATHS = 5;
+/** The pause before the next start of a process doubles with each failure, within these bounds. */
+const PAUSE_SECONDS = { min: 1, max: 60 } as const;
+/** Without `keepsTrying`, the waiting jobs fail once this many starts in a row have failed. */
+const MAX_FAILED_STARTS = 5;
+/** With this, a test near 160 million saves every half hour, as Prime95 does by default. */
+const SAVE_BYTES_PER_DAY = 3e9;
 /** Short tests are sent to a busy process in advance, so that it does not idle and can run several of them side by side. */
 const MAX_PREFETCHED_JOBS = 20;
 const SHORT_JOB_SECONDS = 2;
@@ -23,8 +29,8 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 	const pool = new Pool(options);
 	return {
 		parallel: workers,
-		test: (exponent, { signal, onProgress, onOverall, ...request } = {}) =>
-			pool.submit({ type: "test", exponent, ...request }, { signal, onProgress, onOverall }),
+		test: (exponent, { signal, onProgress, onStep, onOverall, ...request } = {}) =>
+			pool.submit({ type: "test", exponent, ...request }, { signal, onProgress, onStep, onOverall }),
 		factor: (exponent, search, jobOptions) => pool.submit({ type: "factor", exponent, search }, jobOptions),
 		verifyProof: (file, jobOptions) => pool.submit({ type: "verify", file }, jobOptions),
 		certify: (request, jobOptions) => pool.submit({ type: "certify", ...request }, jobOptions),
@@ -44,7 +50,7 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 }
 
 /** One request to the engine. It waits in the queue, is then sent to a compute process, and is resolved or rejected exactly once. */
-interface Job extends Pick<TestOptions, "signal" | "onOverall"> {
+interface Job extends Pick<TestOptions, "signal" | "onStep" | "onOverall"> {
 	readonly id: number;
 	readonly order: WorkOrder;
 	readonly onProgress?: ((progress: never) => void) | undefined;
@@ -54,6 +60,8 @@ interface Job extends Pick<TestOptions, "signal" | "onOverall"> {
 	deaths: number;
 	/** The latest iteration from which the job has been resumed. */
 	resumedAt?: number;
+	/** Whether the job holds the memory for the second stage of P-1. */
+	isInStageTwo?: boolean;
 	/** Cancels the timer that kills a process which does not respond to an abort. */
 	cancelKill?: (() => void) | undefined;
 }
@@ -61,6 +69,7 @@ interface Job extends Pick<TestOptions, "signal" | "onOverall"> {
 /** A compute process and the jobs that were sent to it, oldest first. */
 interface Worker {
 	readonly process: ComputeProcess;
+	readonly settings: ComputeSettings;
 	readonly jobs: Map<number, Job>;
 	idleTimer?: NodeJS.Timeout;
 }
@@ -73,6 +82,11 @@ class Pool {
 	readonly #queue: Job[] = [];
 	#nextId = 1;
 	#crashCount = 0;
+	#slotShare = 1;
+	/** Failed starts in a row. Those that fail together count once. */
+	#failedStarts = 0;
+	/** No process is started while this timer runs. */
+	#pause: NodeJS.Timeout | undefined;
 	#closed = false;
 
 	constructor(options: EngineOptions) {
@@ -87,6 +101,7 @@ class Pool {
 
 	async close(): Promise<void> {
 		this.#closed = true;
+		clearTimeout(this.#pause);
 		const error = new EngineError("the engine was closed");
 		for (const job of this.#queue.splice(0)) job.reject(error);
 		await Promise.all(
@@ -102,7 +117,10 @@ class Pool {
 	}
 
 	/** Adds a job to the queue. The caller must pick the result and progress types that match the order. */
-	submit<Result extends WorkResult>(order: WorkOrder, options: Pick<Job, "signal" | "onProgress" | "onOverall"> = {}): Promise<Result> {
+	submit<Result extends WorkResult>(
+		order: WorkOrder,
+		options: Pick<Job, "signal" | "onProgress" | "onStep" | "onOverall"> = {},
+	): Promise<Result> {
 		const { signal } = options;
 		if (this.#closed) return Promise.reject(new EngineError("the engine is closed"));
 		if (signal?.aborted) return Promise.reject(signal.reason);
@@ -135,7 +153,7 @@ class Pool {
 	#workerFor(job: Job): Worker | undefined {
 		const workers = [...this.#workers].toSorted((a, b) => a.jobs.size - b.jobs.size);
 		if (workers[0]?.jobs.size === 0) return workers[0];
-		if (this.#workers.size < this.#options.workers) return this.#startWorker();
+		if (this.#workers.size < this.#options.workers && this.#pause === undefined) return this.#startWorker();
 		if (!this.#isShort(job)) return undefined;
 		return workers.find(({ jobs }) => jobs.size <= MAX_PREFETCHED_JOBS && [...jobs.values()].every((other) => this.#isShort(other)));
 	}
@@ -146,18 +164,24 @@ class Pool {
 	}
 
 	#startWorker(): Worker {
-		const process = new ComputeProcess(settingsWithDefaults(this.#options, this.#crashCount), {
+		const settings = { ...settingsWithDefaults(this.#options), crashCount: this.#crashCount, slotShare: this.#slotShare };
+		const process = new ComputeProcess(settings, {
 			onReport: (report) => this.#onReport(worker, report),
 			// A process that was stopped for being idle is no longer in the set, and needs no handling.
-			onEnd: (exitReason, isCrash) => (this.#workers.delete(worker) ? this.#onEnd(worker, exitReason, isCrash) : undefined),
+			onEnd: (end) => (this.#workers.delete(worker) ? this.#onEnd(worker, end) : undefined),
 		});
-		const worker: Worker = { process, jobs: new Map() };
+		const worker: Worker = { process, settings, jobs: new Map() };
 		this.#workers.add(worker);
 		return worker;
 	}
 
 	#onReport(worker: Worker, report: Report): void {
 		switch (report.type) {
+			case "started":
+				// A process that was started before the pause says nothing about the failure.
+				if (this.#failedStarts === 0 || this.#pause !== undefined) return;
+				this.#failedStarts = 0;
+				return this.#options.onLog?.("compute processes start again");
 			case "ready":
 				return this.#options.onReady?.(report);
 			case "log":
@@ -170,12 +194,21 @@ class Pool {
 				const { id, progress } = report;
 				this.costs.recordProgress(progress);
 				const job = worker.jobs.get(id);
-				if (job !== undefined && progress.kind !== "TF" && progress.resumedAt > (job.resumedAt ?? 0)) {
+				if (job === undefined) return;
+				job.isInStageTwo = progress.kind === "P-1 stage 2";
+				if (progress.kind !== "TF" && progress.resumedAt > (job.resumedAt ?? 0)) {
 					job.resumedAt = progress.resumedAt;
 					job.deaths = 0;
 				}
-				return job?.onProgress?.(progress as never);
+				return job.onProgress?.(progress as never);
 			}
+			case "stage-two": {
+				const job = worker.jobs.get(report.id);
+				if (job !== undefined) job.isInStageTwo = true;
+				return;
+			}
+			case "step":
+				return worker.jobs.get(report.id)?.onStep?.(report.progress);
 			case "overall":
 				return worker.jobs.get(report.id)?.onOverall?.(report.progress);
 			case "result":
@@ -215,23 +248,64 @@ class Pool {
 		job.cancelKill = process?.killIfHung();
 	}
 
-	/** Rejects the jobs of a dead process, or puts them back at the head of the queue. Any of them may have killed it, so they no longer count as short. */
-	#onEnd(worker: Worker, exitReason: string, isCrash: boolean): void {
+	/** Puts the jobs of a process that has ended back at the head of the queue, unless they were aborted or have failed too often. */
+	#onEnd(worker: Worker, end: ProcessEnd): void {
 		if (this.#closed) return;
+		clearTimeout(worker.idleTimer);
 		const jobs = [...worker.jobs.values()];
-		if (isCrash) this.#crashCount++;
-		const [running] = jobs;
-		const activity = running === undefined ? "" : ` while ${ACTIVITY[running.order.type]} ${describeSubject(running.order)}`;
-		this.#options.onLog?.(`a compute process died (${exitReason})${activity}`);
-		const retried: Job[] = [];
-		for (const job of jobs) {
-			job.deaths++;
-			if (job.signal?.aborted) job.reject(job.signal.reason);
-			else if (job.deaths < MAX_DEATHS) retried.push(job);
-			else job.reject(new EngineError(`${describeSubject(job.order)}: its compute process died ${job.deaths} times, ${exitReason}`));
+		for (const job of jobs) if (job.signal?.aborted) job.reject(job.signal.reason);
+		const open = jobs.filter((job) => job.signal?.aborted !== true);
+		if (end.cause === "not-started") {
+			this.#queue.unshift(...open);
+			this.#onFailedStart(end.reason);
+		} else {
+			this.#onDeath(worker, end);
+			this.#queue.unshift(...open.filter((job) => this.#survives(job, end)));
 		}
-		this.#queue.unshift(...retried);
 		this.#dispatch();
+	}
+
+	/** This is a failure of the machine, so it does not count against any job. */
+	#onFailedStart(reason: string): void {
+		if (this.#pause !== undefined) return;
+		const problem = `cannot start a compute process (${reason})`;
+		if (this.#failedStarts === 0) this.#options.onLog?.(`${problem}: trying again after growing pauses`);
+		this.#pauseStarts(this.#failedStarts++);
+		if (this.#options.keepsTrying === true || this.#failedStarts < MAX_FAILED_STARTS || this.#workers.size > 0) return;
+		const error = new NoProcessError(`${problem}: check the free memory, and that Node and gimps-node are still installed`);
+		for (const job of this.#queue.splice(0)) job.reject(error);
+	}
+
+	/** Logs the death of a process, and changes the settings that may have caused it. */
+	#onDeath({ jobs, settings }: Worker, { cause, reason }: ProcessEnd): void {
+		if (cause === "crashed") this.#crashCount++;
+		const [running] = jobs.values();
+		const activity = running === undefined ? "" : ` while ${ACTIVITY[running.order.type]} ${describeSubject(running.order)}`;
+		// The system kills the largest process when it runs out of memory.
+		const isOutOfMemory = reason === "SIGKILL" && running?.isInStageTwo === true;
+		if (isOutOfMemory) this.#slotShare = Math.min(this.#slotShare, settings.slotShare / 2);
+		const remedy = isOutOfMemory ? ", probably for lack of memory: P-1 continues with half as much; set a lower limit with --memory" : "";
+		this.#options.onLog?.(`a compute process died (${reason})${activity}${remedy}`);
+	}
+
+	/** Counts a death against a job, which then no longer counts as short. Returns false if the job was rejected. */
+	#survives(job: Job, { cause, reason }: ProcessEnd): boolean {
+		job.isInStageTwo = false;
+		if (++job.deaths < MAX_DEATHS) return true;
+		if (cause === "stopped" && this.#options.keepsTrying === true) {
+			this.#pauseStarts(job.deaths - MAX_DEATHS);
+			return true;
+		}
+		job.reject(new EngineError(`${describeSubject(job.order)}: its compute process died ${job.deaths} times, ${reason}`));
+		return false;
+	}
+
+	#pauseStarts(earlierFailures: number): void {
+		const seconds = Math.min(PAUSE_SECONDS.max, PAUSE_SECONDS.min * 2 ** earlierFailures);
+		this.#pause ??= setTimeout(() => {
+			this.#pause = undefined;
+			this.#dispatch();
+		}, 1_000 * seconds);
 	}
 }
 
@@ -239,17 +313,17 @@ function describeSubject(order: WorkOrder): string {
 	return order.type === "verify" ? order.file : `M${order.exponent}`;
 }
 
-function settingsWithDefaults(options: EngineOptions, crashCount: number): ComputeSettings {
+function settingsWithDefaults(options: EngineOptions): Omit<ComputeSettings, "crashCount" | "slotShare"> {
 	const { workers, threads, dataDir = null, saveEverySeconds = 300, memoryMib = defaultMemoryMib() } = options;
 	return {
 		threads,
 		workers,
 		dataDir,
 		saveIntervalMs: saveEverySeconds * 1000,
+		saveBytesPerDay: options.saveBytesPerDay ?? SAVE_BYTES_PER_DAY,
 		memoryBytes: (memoryMib * 2 ** 20) / workers,
 		nice: options.nice ?? LOWEST_PRIORITY,
 		throttle: options.throttle ?? 100,
 		kernel: options.kernel ?? "auto",
-		crashCount,
 	};
 }

@@ -41,6 +41,8 @@ export interface WorkOptions<Progress = TestProgress> {
 	readonly signal?: AbortSignal | undefined;
 	/** Called regularly while squaring, and during trial factoring if that was requested with factor(). */
 	readonly onProgress?: ((progress: Progress) => void) | undefined;
+	/** Called regularly during long steps that are not squarings. */
+	readonly onStep?: ((progress: StepProgress) => void) | undefined;
 }
 
 export interface EngineOptions {
@@ -52,6 +54,13 @@ export interface EngineOptions {
 	readonly dataDir?: string;
 	/** Seconds between two saves of a test. Default: 300. */
 	readonly saveEverySeconds?: number;
+	/** The saves of one test write at most this much a day, so large tests save less often. Default: 3 GB. */
+	readonly saveBytesPerDay?: number;
+	/**
+	 * Set for work that runs unattended. While compute processes cannot start or are killed from
+	 * outside, requests then wait for as long as it takes. Default: they fail after five attempts.
+	 */
+	readonly keepsTrying?: boolean;
 	/** MiB of memory that the second stages of P-1 may use, all workers together. Default: a quarter of the machine's memory. */
 	readonly memoryMib?: number;
 	/** Priority of the compute processes, from 0 (normal) to 19 (lowest). Default: 19. */
@@ -98,12 +107,25 @@ export interface TestProgress {
 	readonly isConfirmation?: true;
 }
 
+/** Progress of measuring which transform is fastest, of the gcd that ends P-1, or of building a proof. */
+export interface StepProgress {
+	readonly exponent: number;
+	readonly kind: "tuning" | "gcd" | "proof";
+	/** Completed share of the step, 0 to 1. For tuning and gcd it is estimated from the time spent. */
+	readonly done: number;
+	readonly secondsToGo: number;
+}
+
 /** Progress of one exponent over all stages: factoring, the test, and the second run that confirms a prime. */
 export interface OverallProgress {
 	readonly exponent: number;
 	readonly stage: Stage;
 	/** Completed share of the work, 0 to 1. It decreases if a prime needs another run, or if work is repeated after an error or a crash. */
 	readonly done: number;
+	/** Set during a step that precedes or follows the squarings of the stage. */
+	readonly step?: StepProgress["kind"];
+	/** Completed share of that step, or else of the stage, 0 to 1. Default: the same as `done`. */
+	readonly stageDone?: number;
 	/** Estimated seconds until the end, smoothed. */
 	readonly secondsToGo: number;
 }
@@ -213,8 +235,9 @@ interface TrialProgress {
 	readonly kind: "TF";
 	/** The search covers factors below 2^bits; bits may be a fraction. */
 	readonly bits: number;
-	/** Completed share of the candidates below 2^bits, 0 to 1. Those that were skipped count as completed. */
+	/** Completed share of the candidates that the request covers, 0 to 1. */
 	readonly done: number;
+	readonly secondsToGo: number;
 }
 
 export type FactorProgress = TrialProgress | TestProgress;
@@ -326,3 +349,6 @@ export const UNRELIABLE = "this machine does not compute reliably: check its ove
 export class EngineError extends Error {
 	override readonly name = "EngineError";
 }
+
+/** No compute process can be started, so other requests would fail as well. */
+export class NoProcessError extends EngineError {}

@@ -5,7 +5,7 @@
 // (a line "Cert=", which verifies another user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
-import { EngineError, type FactorProgress } from "../engine/engine.ts";
+import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
 import { type Assignment, Unsupported } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
@@ -23,6 +23,7 @@ interface WorkersOptions extends JobDependencies {
 	readonly signal: AbortSignal;
 	/** Workers are numbered from 1. */
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
+	readonly onStep?: (worker: number, progress: StepProgress) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
 	/** Called about once a second while a worker waits for a line, except during a pause. */
 	readonly onIdle?: () => void;
@@ -121,7 +122,8 @@ export class Workers {
 				continue;
 			}
 			if (this.#doable.length === 0 && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
-				log(`out of work${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
+				const failed = this.#failedAttempts.size === 0 ? "" : ", apart from the lines that could not be done";
+				log(`out of work${failed}${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
 				this.#hasLoggedOutOfWork = true;
 			}
 			if (exitWhenDone && this.#doable.length === 0) return;
@@ -145,7 +147,7 @@ export class Workers {
 		} catch (error) {
 			// A preempted line is still in the file, and is taken again later.
 			if (error === preempt.signal.reason) return void this.#freedJobNumbers.push(number);
-			if (!(error instanceof EngineError)) throw error;
+			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
 			this.#failedAttempts.add(attemptId);
 			this.#options.log(`${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`);
 		} finally {
@@ -156,10 +158,11 @@ export class Workers {
 	/** Sends a request to the engine, and repeats it after each pause. The engine then resumes from its save file. */
 	async #compute<T>(worker: number, request: EngineRequest<T>, stop: AbortSignal): Promise<T> {
 		const onProgress = (progress: FactorProgress): void => this.#options.onProgress(worker, progress);
+		const onStep = (progress: StepProgress): void => this.#options.onStep?.(worker, progress);
 		for (;;) {
 			while (this.#options.isPaused()) await waitForNextPoll(stop);
 			const pause = this.#nextPause.signal;
-			const computation = request({ signal: AbortSignal.any([stop, pause]), onProgress });
+			const computation = request({ signal: AbortSignal.any([stop, pause]), onProgress, onStep });
 			this.#computations.add(computation);
 			try {
 				return await computation;

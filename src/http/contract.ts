@@ -35,6 +35,14 @@ const TESTING_STATE = {
 	purpose: "search" as "search" | "check" | "claim",
 	/** TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second run that a prime needs. */
 	stage: "LL" as "TF" | "P-1" | "P-1 stage 2" | "LL" | "PRP" | "confirmation",
+	/**
+	 * step: what the node does before or after the squarings of that stage, if anything. stage_done: the
+	 * progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
+	 */
+	...({ step: nullable(""), stage_done: NUMBER_OR_NAN } as {
+		readonly step?: "tuning" | "gcd" | "proof" | null;
+		readonly stage_done?: number;
+	}),
 	/** The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes report neither. */
 	done: NUMBER_OR_NAN,
 	to_go: NUMBER_OR_NAN,

@@ -65,6 +65,7 @@ function describeLink({ direction, way, round_trip: ms, key, name, since }: Link
 }
 
 export type ShownSearch = ReturnType<typeof readSearch>;
+export type ShownTest = ShownSearch["testing"][number];
 
 function readSearch({ testing, listed, strip, ...search }: SearchState) {
 	const bounds = strip?.bounds ?? [];
@@ -72,10 +73,11 @@ function readSearch({ testing, listed, strip, ...search }: SearchState) {
 	return {
 		...search,
 		isShared: search.mode === "shared",
-		testing: testing.map(({ done, to_go, ...test }): TestingState => {
+		testing: testing.map(({ done, stage_done = Number.NaN, to_go, ...test }) => {
 			// Older nodes report only the progress of the current stage.
 			const progress = firstReported(done, test.iterations === 0 ? 0 : test.iteration / test.iterations);
-			return { ...test, done: Math.min(1, Math.max(0, progress)), to_go: Math.max(0, firstReported(to_go, test.eta)) };
+			const shares = { done: asShare(progress), stage_done: asShare(firstReported(stage_done, progress)) };
+			return { ...test, ...shares, to_go: Math.max(0, firstReported(to_go, test.eta)) };
 		}),
 		/** For example "33,012 exponents with a factor, ...". Null if the node has imported no list. */
 		listed: listed === null ? null : describeImportedLists(listed),
@@ -93,9 +95,11 @@ function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchSta
 const LONG_TEST_SECONDS = 15;
 
 /** Returns a running test that is long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives its total duration. */
-export function longTest({ search: { testing } }: ShownState): TestingState | undefined {
+export function longTest({ search: { testing } }: ShownState): ShownTest | undefined {
 	return testing.find(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
 }
+
+const asShare = (value: number): number => Math.min(1, Math.max(0, value));
 
 /** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
 export function stageVerb({ stage, purpose }: TestingState): string {

@@ -3,6 +3,7 @@
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { LOG_LINES, shortKey, type Tone } from "../../daemon/reports/log-lines.ts";
+import { duration } from "./format.ts";
 import type { Paint } from "./style.ts";
 
 export interface LogRecord {
@@ -78,6 +79,7 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 	const fieldText = (field: string): string => {
 		const value = record[field];
 		if (NODE_ID_FIELDS.has(field) && typeof value === "number") return names[value] ?? String(value);
+		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};
 	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is empty.

@@ -49,12 +49,15 @@ export function workReport(folder: string, isJson: boolean): string {
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent } = report;
 	return [
 		`folder   ${folder}: ${running ? (paused ?? "working") : "not running; start it again with: gimps-node work"}`,
-		...workers.map(({ worker, exponent, kind, percent }) =>
-			exponent === undefined ? `worker ${worker} is idle` : `worker ${worker} M${exponent} ${kind} ${percent?.toFixed(2)} %`,
-		),
+		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
 		"",
 	].join("\n");
+}
+
+function describeWorker({ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number]): string {
+	if (exponent === undefined) return "is idle";
+	return `M${exponent} ${kind} ${percent?.toFixed(2)} %${secondsToGo === undefined ? "" : `, ${duration(secondsToGo)} to go`}`;
 }

@@ -2,11 +2,10 @@
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
-import type { FactorProgress } from "../../engine/engine.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { VERSION } from "../../platform/version.ts";
-import { remainingSeconds } from "../progress.ts";
+import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 import type { Pauses } from "./pauses.ts";
 
@@ -85,12 +84,20 @@ function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions,
 	};
 }
 
-type ShownProgress = Readonly<Record<string, unknown>> & { readonly exponent?: number; readonly kind?: string; readonly percent?: number };
+type ShownProgress = Readonly<Record<string, unknown>> & {
+	readonly exponent?: number;
+	readonly kind?: string;
+	readonly percent?: number;
+	readonly secondsToGo?: number;
+};
 
 /** Empty if the worker is idle, or has not reported any progress yet. */
-function describe(progress: FactorProgress | undefined): ShownProgress {
+function describe(progress: Progress | undefined): ShownProgress {
 	if (progress === undefined) return {};
-	if (progress.kind === "TF") return { exponent: progress.exponent, kind: "TF", percent: 100 * progress.done, bits: progress.bits };
+	if (!("iteration" in progress)) {
+		const { done, ...rest } = progress;
+		return { ...rest, percent: 100 * done };
+	}
 	const { iteration, iterations, isConfirmation = false } = progress;
 	return { ...progress, isConfirmation, percent: (100 * iteration) / iterations, secondsToGo: remainingSeconds(progress) };
 }

@@ -1,9 +1,8 @@
 // Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which assignment of worktodo.txt the worker
 // is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
-import type { FactorProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
-import { type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
+import { type Progress, type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
 import { duration } from "../terminal/format.ts";
 
 /** The usual duration of the search for factors by P-1, as a share of the test (docs/ENGINE.md). */
@@ -17,7 +16,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
 	const displays = Array.from({ length: workers }, (_, i) => progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }));
-	const latestByWorker = new Map<number, FactorProgress>();
+	const latestByWorker = new Map<number, Progress>();
 	// These two are set by track(), because messages must be printed before the workers and the engine exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
@@ -55,12 +54,12 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			queue = getQueue;
 			testSeconds = estimateTestSeconds;
 		},
-		show: (worker: number, progress: FactorProgress): void => {
+		show: (worker: number, progress: Progress): void => {
 			latestByWorker.set(worker, progress);
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
 		/** The progress of the worker's current assignment. An earlier one that ended without a result may have left its progress behind. */
-		latest: (worker: number): FactorProgress | undefined => {
+		latest: (worker: number): Progress | undefined => {
 			const progress = latestByWorker.get(worker);
 			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
 		},
@@ -87,10 +86,8 @@ function totalSeconds(assignment: Assignment, testSeconds: number): number {
 }
 
 /** Estimates the rest of a running assignment: the rest of its current stage, plus the test if that is still to come. */
-function secondsLeft(assignment: Assignment, progress: FactorProgress | undefined, testSeconds: number): number {
-	if (progress?.exponent !== assignment.exponent) return totalSeconds(assignment, testSeconds);
-	const isBeforeTest = assignment.type === "test" && ["TF", "P-1", "P-1 stage 2"].includes(progress.kind);
-	// Trial factoring before a test is short enough to ignore.
-	if (progress.kind === "TF") return isBeforeTest ? testSeconds : totalSeconds(assignment, testSeconds);
+function secondsLeft(assignment: Assignment, progress: Progress | undefined, testSeconds: number): number {
+	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning") return totalSeconds(assignment, testSeconds);
+	const isBeforeTest = assignment.type === "test" && ["TF", "P-1", "P-1 stage 2", "gcd"].includes(progress.kind);
 	return remainingSeconds(progress) + (isBeforeTest ? testSeconds : 0);
 }

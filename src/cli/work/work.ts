@@ -50,7 +50,13 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
 		/** Undefined if the user interrupted the work. */
 		const isAllDone = await withEngine(
-			{ ...settings, dataDir: join(config.dir, DATA_DIR), folderOption: "--dir", onLog: progress.log },
+			{
+				...settings,
+				dataDir: join(config.dir, DATA_DIR),
+				folderOption: "--dir",
+				keepsTrying: !config["exit-when-done"],
+				onLog: progress.log,
+			},
 			(engine, signal) => work(config, credit, progress, engine, signal),
 		);
 		progress.clearAll();
@@ -86,6 +92,7 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 			progress.show(worker, step);
 			writeMlucasProgress(dir, step);
 		},
+		onStep: progress.show,
 		onIdle: () => client?.requestWork(),
 		onResult: (worker, result) => {
 			resultCount++;
@@ -166,11 +173,11 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 }
 
 async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise<ProofOptions | undefined> {
-	const { dir, "proof-power": wanted, "proof-disk": diskGib } = config;
+	const { dir, workers, "proof-power": wanted, "proof-disk": diskGib } = config;
 	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
 	// AutoPrimeNet uploads proofs from this folder.
 	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
-	const { proof, description } = await chooseProof({ exponent, power, diskGib, file, dataDir: join(dir, DATA_DIR) });
+	const { proof, description } = await chooseProof({ exponent, power, diskGib, file, workers, dataDir: join(dir, DATA_DIR) });
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`);
 	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof is made.

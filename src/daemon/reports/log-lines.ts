@@ -55,7 +55,15 @@ export const LOG_LINES = {
 	...withLevel("info", {
 		listening: { tone: "news", sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]' },
 		"rumour-started": { sentence: "started a test broadcast" },
-		searching: { sentence: "searches above 2^{above}[, now 2^{exponent} - 1]: {tests_done} tests done" },
+		searching: {
+			sentence:
+				"searches above 2^{above}[, now 2^{exponent} - 1][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
+		},
+		"test-progress": { sentence: "also works on 2^{exponent} - 1 ({stage} {percent} %, {seconds_to_go} to go)" },
+		"proof-planned": {
+			sentence: (fact) =>
+				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
+		},
 		started: { text: "node started", sentence: "started[ with the peers {peers}]" },
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
 		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },

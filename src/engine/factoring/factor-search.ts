@@ -4,9 +4,10 @@
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { MAX_B2, MAX_K_BITS, MIN_B1_WITH_B2 } from "../limits.ts";
+import { savedB1 } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Factoring } from "./factoring.ts";
-import { bestBounds, type Bounds } from "./p-minus-1-bound.ts";
+import { bestBounds, type Bounds, costInSquarings } from "./p-minus-1-bound.ts";
 import { searchPMinusOne } from "./p-minus-1.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
 import { bitsForK, kForBits } from "./trial-factoring.ts";
@@ -46,17 +47,32 @@ async function runTrialFactoring(exponent: number, search: TrialSearch, { factor
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
+	/** The speed is measured from the end of the first segment, because a resumed search does not begin at fromK. */
+	let first: { readonly k: number; readonly at: number } | undefined;
 	const onTried = (k: number): void => {
-		if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+		first ??= { k, at: now() };
+		if (k === first.k || now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
 		lastReportAt = now();
-		onProgress({ exponent, kind: "TF", bits, done: k / toK });
+		const secondsPerK = (lastReportAt - first.at) / 1_000 / (k - first.k);
+		onProgress({
+			exponent,
+			kind: "TF",
+			bits,
+			done: Math.min(1, (k - fromK) / (toK - fromK)),
+			secondsToGo: Math.max(0, toK - k) * secondsPerK,
+		});
 	};
 	const range = { exponent, fromK: Math.max(1, Math.floor(fromK)), toK: Math.ceil(toK) };
 	return { method: "TF", from, bits, factor: await factoring.trialFactor(range, signal, onTried) } as const;
 }
 
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
-	const bounds = boundsFor(exponent, search, context.squarers.slotsFor(exponent));
+	const slots = context.squarers.slotsFor(exponent);
+	const chosen = boundsFor(exponent, search, slots);
+	// The best B1 depends on the memory and may have changed, but a first stage that has begun is worth more.
+	const begun = search.b1 === "auto" ? savedB1(context.dataDir, exponent) : undefined;
+	const b1 = begun !== undefined && begun >= chosen.b1 / 2 ? begun : chosen.b1;
+	const bounds = b1 === chosen.b1 ? chosen : { b1, b2: Number.isFinite(costInSquarings(slots, { ...chosen, b1 })) ? chosen.b2 : 0 };
 	const found = bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
 	return { method: "P-1", ...bounds, ...found } as const;
 }

@@ -28,6 +28,11 @@ interface FactoringDependencies extends Pick<WorkContext, "dataDir" | "onWarning
 	readonly costs: CostModel;
 }
 
+/** The first k that trial factoring elsewhere has left open. */
+export function firstUntriedK(exponent: number, elsewhere: Pick<TriedElsewhere, "bits"> | undefined): number {
+	return Math.ceil(kForBits(elsewhere?.bits ?? 0, exponent));
+}
+
 export class Factoring {
 	readonly costs: CostModel;
 	readonly #dependencies: FactoringDependencies;
@@ -45,14 +50,16 @@ export class Factoring {
 		return this.#loadedKernel;
 	}
 
-	/** The expected seconds of each stage of factoring, without earlier work. `slots` is how many numbers P-1 may hold in memory. */
-	estimateStages(exponent: number, slots: number): readonly (readonly [Stage, number])[] {
-		const toK = this.trialLimit(exponent);
-		const bounds = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
+	/** The expected seconds of each stage of factoring, without what was done elsewhere. `slots` is how many numbers P-1 may hold in memory. */
+	estimateStages(exponent: number, slots: number, elsewhere?: TriedElsewhere): readonly (readonly [Stage, number])[] {
+		const fromK = firstUntriedK(exponent, elsewhere);
+		const toK = Math.max(fromK, this.trialLimit(exponent));
+		const best = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
+		const bounds = (elsewhere?.b1 ?? 0) >= SUFFICIENT_B1_SHARE * best.b1 ? { b1: 0, b2: 0 } : best;
 		const stageOneCost = costInSquarings(slots, { ...bounds, b2: 0 });
 		const secondsPerSquaring = this.costs.msPerIteration(exponent) / 1_000;
 		return [
-			["TF", secondsToTry(this.#kernel, exponent, toK) * (this.#slowness ?? 1)],
+			["TF", toK === fromK ? 0 : secondsToTry(this.#kernel, exponent, toK) * (1 - fromK / toK) * (this.#slowness ?? 1)],
 			["P-1", stageOneCost * secondsPerSquaring],
 			["P-1 stage 2", (costInSquarings(slots, bounds) - stageOneCost) * secondsPerSquaring],
 		];
@@ -104,11 +111,14 @@ export class Factoring {
 	/** Chooses the bounds for P-1 and stores them, so that a resumed search uses the same. Both are 0 if P-1 is not worthwhile or already done. */
 	async chooseBounds(exponent: number, slots: number): Promise<Bounds> {
 		const toK = this.trialLimit(exponent);
-		const best = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
-		if (best.b1 === 0) return best;
+		const usual = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
+		if (usual.b1 === 0) return usual;
 		const { tried, b1 = 0, b2 = 0, b1Done = false } = await this.#file(exponent).read();
-		if (b1 > 0 && !b1Done) return { b1, b2 };
-		if (b1Done && b1 >= SUFFICIENT_B1_SHARE * best.b1) return { b1: 0, b2: 0 };
+		// There may be less memory now than when the bounds were chosen.
+		if (b1 > 0 && !b1Done) return { b1, b2: Number.isFinite(costInSquarings(slots, { b1, b2 })) ? b2 : 0 };
+		// Others may have searched deeper than is worthwhile here, which makes a factor less likely.
+		const best = tried > toK ? bestBounds({ exponent, factoredBits: bitsForK(tried, exponent), slots }) : usual;
+		if (best.b1 === 0 || (b1Done && b1 >= SUFFICIENT_B1_SHARE * best.b1)) return { b1: 0, b2: 0 };
 		await this.#file(exponent).write({ tried: Math.max(tried, toK), ...best });
 		return best;
 	}
@@ -121,7 +131,7 @@ export class Factoring {
 	/** Records factoring that was done elsewhere as if it had been done here. */
 	async recordElsewhere(exponent: number, { bits, b1, b2 }: TriedElsewhere): Promise<void> {
 		const earlier = await this.#file(exponent).read();
-		const tried = Math.max(earlier.tried, Math.ceil(kForBits(bits, exponent)));
+		const tried = Math.max(earlier.tried, firstUntriedK(exponent, { bits }));
 		const isHigher = b1 > (earlier.b1 ?? 0);
 		await this.#file(exponent).write({ ...earlier, tried, ...(isHigher ? { b1, b2, b1Done: true } : {}) });
 	}

@@ -6,11 +6,12 @@
 //
 // For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
 import { EngineError } from "../engine.ts";
-import { pauseUnlessAborted, runInThread } from "../host/thread-task.ts";
+import { runInThread } from "../host/thread-task.ts";
 import { gcd, HALF_GCD_MODULE } from "../integers/half-gcd.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type SaveStore, saveStoreFor } from "../saves/saves.ts";
 import { runSequence, type WorkContext } from "../sequence/sequence-run.ts";
+import { reportingPause } from "../task/step-progress.ts";
 import type { Bounds } from "./p-minus-1-bound.ts";
 import { StageOne, stageOneExponent } from "./stage-one.ts";
 import { convertOldSave } from "./stage-one-old-saves.ts";
@@ -36,7 +37,7 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 
 	const gcdWithModulus = async (value: bigint): Promise<bigint> => {
 		const usesThread = exponent > MAX_EXPONENT_WITHOUT_THREAD;
-		const pause = pauseUnlessAborted(context.signal);
+		const pause = reportingPause(exponent, "gcd", context);
 		const divisor = usesThread ? await runInThread(HALF_GCD_MODULE, gcd, [value, modulus], pause) : gcd(value, modulus);
 		if (modulus % divisor !== 0n) throw new Error(`the divisor found for M${exponent} does not divide it: ${divisor}`);
 		return divisor;
@@ -58,7 +59,7 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
 
 async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageContext) {
-	const squarer = await context.squarers.fastest(exponent, { iterations: b1, pause: pauseUnlessAborted(context.signal) });
+	const squarer = await context.squarers.fastest(exponent, { iterations: b1, pause: reportingPause(exponent, "tuning", context) });
 	const exponentBits = stageOneExponent(exponent, b1);
 	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
@@ -73,7 +74,7 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 
 /** Returns h - 1 multiplied by the terms of the second stage. */
 async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uint8Array; hMinusOne: bigint }, context: StageContext) {
-	const { squarers, signal, store } = context;
+	const { squarers, store } = context;
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const from = saved === undefined ? b1 : doneUpTo(saved, b1, b2);
 	const start = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
@@ -83,7 +84,9 @@ async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uin
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
-	const squarer = await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: plan.slots, coefficients: plan.length });
+	context.onStageTwo?.();
+	const pause = reportingPause(exponent, "tuning", context);
+	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
 	const stage = new StageTwo({ squarer, base: first.h, plan, from, b2, start, costSoFar: saved?.state.current.iteration });
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });
 	const { residue } = stage.result();

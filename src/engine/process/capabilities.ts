@@ -19,7 +19,7 @@ export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
 /** Rejects with EngineError if the user chose a kernel that cannot be used here. */
 export async function findCapabilities(settings: ComputeSettings, onLog: (line: string) => void) {
-	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes } = settings;
+	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, slotShare } = settings;
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
@@ -27,7 +27,7 @@ export async function findCapabilities(settings: ComputeSettings, onLog: (line: 
 	const isNamed = choice !== "auto";
 	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: kernels.first });
 	await plans.read();
-	const squarers = new SquarerSource({ threads, kernels, isNamed, memoryBytes, plans, onRefused: onLog });
+	const squarers = new SquarerSource({ threads, kernels, isNamed, memoryBytes, slotShare, plans, onRefused: onLog });
 	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
 	const loadKernel = () => loadFactorKernel({ native: allowsNative && (choice === "auto" || choice === "native"), fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });

@@ -34,6 +34,7 @@ process.once("beforeExit", () => process.exit());
 function onOrder(order: Order): void {
 	switch (order.type) {
 		case "start":
+			send({ type: "started" });
 			runner = createRunner(order.settings);
 			// A rejection is handled later, in runOrders().
 			runner.catch(() => {});

@@ -1,8 +1,10 @@
 // The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child, and passes the child's reports
 // and its exit to a listener. The death of the child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
+import { existsSync } from "node:fs";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
+import { isSystemError } from "../../platform/file-error.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
@@ -14,45 +16,67 @@ const GRACE_SECONDS = 1_800;
 /** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */
 const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP"];
 
+/** How a process ended. */
+export interface ProcessEnd {
+	/** "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or was ended from outside. */
+	readonly cause: "not-started" | "crashed" | "stopped";
+	/** The exit code, the signal or why the fork failed, for messages. */
+	readonly reason: string;
+}
+
 interface ComputeProcessListener {
 	onReport(report: Report): void;
-	/** `reason` is the exit code, the signal or why the fork failed, for messages. `isCrash` means that the process started and then failed on its own. */
-	onEnd(reason: string, isCrash: boolean): void;
+	/** Called once, and never during the constructor. */
+	onEnd(end: ProcessEnd): void;
 }
 
 export class ComputeProcess {
-	readonly #child: ChildProcess;
+	/** Undefined if the system refused the fork at once, as it does without memory. */
+	readonly #child: ChildProcess | undefined;
 	readonly #ended: Promise<void>;
 
 	constructor(settings: ComputeSettings, listener: ComputeProcessListener) {
-		this.#child = start(flagsFor(settings.crashCount));
+		const { promise, resolve } = Promise.withResolvers<ProcessEnd>();
+		this.#ended = promise.then((end) => listener.onEnd(end));
+		try {
+			this.#child = start(flagsFor(settings.crashCount));
+		} catch (error) {
+			if (!isSystemError(error)) throw error;
+			resolve({ cause: "not-started", reason: error.message });
+			return;
+		}
+		const child = this.#child;
+		let hasStarted = false;
+		/** What a process prints before it has started. Its first error tells why it could not. */
+		const earlyLines: string[] = [];
+		const log = (line: string): void => (hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line));
 		this.send({ type: "start", settings });
-		this.#child.on("message", (report: Report) => listener.onReport(report));
-		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
-		const { stderr } = this.#child;
-		if (stderr) createInterface({ input: stderr }).on("line", (line) => listener.onReport({ type: "log", line }));
-		const { promise, resolve } = Promise.withResolvers<void>();
-		this.#ended = promise;
-		const end = (reason: string, isCrash: boolean): void => {
-			resolve();
-			listener.onEnd(reason, isCrash);
-		};
-		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
-		this.#child.on("error", (error) => {
-			if (this.#child.pid === undefined) end(error.message, false);
+		child.on("message", (report: Report) => {
+			hasStarted = true;
+			earlyLines.splice(0).forEach(log);
+			listener.onReport(report);
 		});
-		this.#child.on("exit", (code, signal) => {
-			end(signal ?? `exit code ${code}`, code !== 0 && !EXTERNAL_SIGNALS.includes(signal));
+		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
+		if (child.stderr) createInterface({ input: child.stderr }).on("line", log);
+		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
+		child.on("error", (error) => {
+			if (child.pid === undefined) resolve({ cause: "not-started", reason: error.message });
+		});
+		child.on("exit", (code, signal) => {
+			const reason = signal ?? `exit code ${code}`;
+			const isCrash = code !== 0 && !EXTERNAL_SIGNALS.includes(signal);
+			if (hasStarted) resolve({ cause: isCrash ? "crashed" : "stopped", reason });
+			else resolve({ cause: "not-started", reason: earlyLines.find((line) => /error/i.test(line)) ?? reason });
 		});
 	}
 
 	send(order: Order): void {
 		// Send errors are ignored: they mean that the process has exited, which onEnd() reports.
-		if (this.#child.connected) this.#child.send(order, () => {});
+		if (this.#child?.connected) this.#child.send(order, () => {});
 	}
 
 	kill(): void {
-		this.#child.kill("SIGKILL");
+		if (this.#child?.pid !== undefined) this.#child.kill("SIGKILL");
 	}
 
 	/** Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts timer ticks, so a suspension does not count. */
@@ -66,7 +90,7 @@ export class ComputeProcess {
 
 	/** Lets the process save its work, and waits until it has ended. */
 	async close(): Promise<void> {
-		if (this.#child.connected) this.#child.disconnect();
+		if (this.#child?.connected) this.#child.disconnect();
 		const cancel = this.killIfHung();
 		await this.#ended;
 		cancel();
@@ -81,8 +105,12 @@ function start(flags: readonly string[]): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
 	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.
 	const isArgument = (flag: string): boolean => flag === REVECTORIZE_FLAG;
+	// An upgrade may remove the Node that we run on. The one on the PATH may not know our flags.
+	const runtime = existsSync(process.execPath)
+		? { execArgv: flags.filter((flag) => !isArgument(flag)) }
+		: { execPath: "node", execArgv: [] };
 	return fork(main, flags.filter(isArgument), {
-		execArgv: flags.filter((flag) => !isArgument(flag)),
+		...runtime,
 		env: { ...process.env, ...ENVIRONMENT },
 		stdio: ["ignore", "ignore", "pipe", "ipc"],
 		detached: process.platform === "win32",

@@ -21,9 +21,14 @@ export type Order =
 export type WorkResult = engine.TestResult | engine.FactorResult | engine.ProofVerdict | engine.Certificate;
 
 export type Report =
+	/** Sent first, and shows that the system could start the process. */
+	| { readonly type: "started" }
 	/** Sent once, after a successful start-up. */
 	| ({ readonly type: "ready" } & engine.KernelReport)
 	| { readonly type: "progress"; readonly id: number; readonly progress: engine.FactorProgress }
+	| { readonly type: "step"; readonly id: number; readonly progress: engine.StepProgress }
+	/** The order is about to take the memory for the second stage of P-1. */
+	| { readonly type: "stage-two"; readonly id: number }
 	| { readonly type: "overall"; readonly id: number; readonly progress: engine.OverallProgress }
 	/** Squarings and processor time since the last such message. */
 	| { readonly type: "spent"; readonly squarings: number; readonly cpuSeconds: number }
@@ -37,8 +42,11 @@ export type Report =
 export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "threads" | "workers" | "nice" | "throttle" | "kernel">> {
 	readonly dataDir: string | null;
 	readonly saveIntervalMs: number;
+	readonly saveBytesPerDay: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;
+	/** The share that stage uses of what it could. It is halved whenever a process is killed in that stage. */
+	readonly slotShare: number;
 	/** How many compute processes have crashed so far. Each of the first few disables one risky feature (see CRASH_LIMITS in host/flags.ts). */
 	readonly crashCount: number;
 }

@@ -15,7 +15,7 @@ import type { Task, Tasks } from "./tasks.ts";
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
-	{ dataDir, saveIntervalMs, throttle, nice }: ComputeSettings,
+	{ dataDir, saveIntervalMs, saveBytesPerDay, throttle, nice }: ComputeSettings,
 	{ squarers, factoring, costs, lanes }: Capabilities,
 	tasks: Tasks,
 	send: (report: Report) => void,
@@ -81,6 +81,7 @@ export function createOrderRunner(
 		return {
 			dataDir,
 			saveIntervalMs,
+			saveBytesPerDay,
 			signal: abort.signal,
 			squarers,
 			factoring,
@@ -89,6 +90,8 @@ export function createOrderRunner(
 				const progress = measured.kind === "TF" ? measured : { ...measured, msPerIteration: throttled(measured.msPerIteration) };
 				sendWithUsage({ type: "progress", id, progress });
 			},
+			onStep: (progress) => sendWithUsage({ type: "step", id, progress }),
+			onStageTwo: () => send({ type: "stage-two", id }),
 			onOverall: (overall) => sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
 			onSquarings: (count) => void (unreportedSquarings += count),
 			onWarning: (line) => send({ type: "log", line }),

@@ -1,19 +1,21 @@
 // Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating the test. During the test,
 // 2^power intermediate values ("residues") are stored on disk. At the end, the proof is built from them (build-proof.ts), verified, and moved to its
-// final place. If residues were lost, the proof gets a lower power. If no proof can be made, that is logged and the test still has its result.
+// final place. If residues were lost or the disk is full, the proof gets a lower power. Other errors of the disk are waited out for a while.
+// If no proof can be made, that is logged and the test still has its result.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type ProofOptions, type ProofSummary } from "../engine.ts";
+import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { divideByNine } from "../integers/residue-bytes.ts";
 import { proofFileBytes, residueFolder } from "../proof-power.ts";
 import { sync, syncFolder, writeAtomically } from "../../platform/atomic-file.ts";
-import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
+import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { open, rename, rm } from "../../platform/retrying-files.ts";
 import { res64 } from "../sequence/sequence.ts";
-import type { WorkContext } from "../sequence/sequence-run.ts";
+import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { buildProof } from "./build-proof.ts";
 import { POWER_SLOTS } from "./powers.ts";
@@ -21,6 +23,9 @@ import { proofPoints, ResidueStore } from "./residue-store.ts";
 import { verifyProof } from "./verify-proof.ts";
 
 const DISK_POLL_INTERVAL_MS = 1_000;
+/** After an error of the disk, the pauses double up to a limit that grows with the test: 8 s for small ones, 2 hours at 160 million. */
+const FIRST_RETRY_MS = 1_000;
+const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
 export class Prover {
 	readonly #exponent: number;
@@ -46,7 +51,7 @@ export class Prover {
 		if (store.power < power && resumedAt < this.#exponent) {
 			this.#isLossLogged = store.power === 0;
 			if (this.#isLossLogged) this.#log("residues of the test so far are missing: no proof");
-			else this.#log(`some residues are missing: a proof of power ${store.power}`);
+			else this.#log(`the residues stored so far allow only a proof of power ${store.power}`);
 		}
 		return store.power === 0 ? undefined : store;
 	}
@@ -55,29 +60,41 @@ export class Prover {
 	async prove(residue: Uint8Array): Promise<ProofSummary | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
-		for (let isWaiting = false; ; isWaiting = true) {
+		let isWaiting = false;
+		for (let retryMs = FIRST_RETRY_MS; ;) {
+			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
-				return await this.#proveOnce(residue);
+				return await this.#proveOnce(residue, isLastTry);
 			} catch (error) {
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
-				if (!waitsForDiskSpace || !isDiskFull(error)) return this.#log(`no proof in ${file}: ${error.message}`);
-				if (!isWaiting) this.#log(`the disk is full: the result waits until there is room for its proof, ${file}`);
-				await this.#waitForDiskSpace();
+				if (isDiskFull(error) && this.#store?.makeRoom() === true) continue;
+				if (isDiskFull(error) && waitsForDiskSpace) {
+					if (!isWaiting) this.#log(`the disk is full: the result waits until there is room for its proof, ${file}`);
+					isWaiting = true;
+					await this.#waitForDiskSpace();
+					continue;
+				}
+				if (isLastTry) return this.#log(`no proof in ${file}: ${error.message}`);
+				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot make the proof now, and will try again: ${error.message}`);
+				await this.#sleep(retryMs);
+				retryMs *= 2;
 			}
 		}
 	}
 
-	async #proveOnce(residue: Uint8Array): Promise<ProofSummary | undefined> {
+	async #proveOnce(residue: Uint8Array, isLastTry: boolean): Promise<ProofSummary | undefined> {
 		const store = this.#store;
 		if (store === undefined) throw new Error("a proof needs the residues of its test");
+		const planned = store.power;
 		// The stored residues belong to this test only if the last one equals its result.
 		const belongsToThisTest = (await store.read(this.#exponent))?.equals(residue) === true;
-		const power = belongsToThisTest ? await store.intactPower() : 0;
+		if (belongsToThisTest) await store.dropDamaged(isLastTry);
+		const power = belongsToThisTest ? store.power : 0;
 		if (power === 0) {
 			await store.remove();
 			return this.#findEarlierProof(residue);
 		}
-		if (power < store.power) this.#log(`some residues are missing or damaged: a proof of power ${power}`);
+		if (power < planned) this.#log(`some residues are missing or damaged: a proof of power ${power}`);
 		const { squarers, signal } = this.#context;
 		const squarer = await squarers.fastest(this.#exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
 		const length = squarer.transformLength;
@@ -86,17 +103,20 @@ export class Prover {
 			(await this.#buildAndVerify(store, power, squarer)) ??
 			(await this.#buildAndVerify(store, power, squarers.different(this.#exponent, length, POWER_SLOTS)));
 		if (proof === undefined) this.#log("two new proofs were not valid: no proof");
-		await store.remove();
+		// The proof is safe by now, and the residues are removed with the saves at the latest.
+		await explainIfRefused(store.remove());
 		return proof;
 	}
 
 	/** Builds, writes and verifies a proof. Returns undefined if it is not valid. Closes the squarer. */
 	async #buildAndVerify(store: ResidueStore, power: number, squarer: Squarer): Promise<ProofSummary | undefined> {
 		const iterations = proofPoints(this.#exponent, power);
+		const report = this.#progressReporter(iterations.length);
 		/** The points of a proof are counted from 1 (see build-proof.ts). */
 		const residue = async (point: number): Promise<Uint8Array> => {
 			const bytes = await store.read(iterations[point - 1]!);
 			if (bytes === undefined) throw new EngineError("a stored residue is missing");
+			report();
 			return bytes;
 		};
 		// The proof is built outside its target folder, because on Windows a program that watches that folder would not notice a rename within it.
@@ -116,6 +136,19 @@ export class Prover {
 			squarer.close();
 			await rm(unverified, { force: true });
 		}
+	}
+
+	/** Returns a function to call for each residue that the proof uses. Each costs about the same time. */
+	#progressReporter(total: number): () => void {
+		const started = now();
+		let [count, lastReportAt] = [0, started];
+		return () => {
+			const done = ++count / total;
+			if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+			lastReportAt = now();
+			const secondsToGo = ((lastReportAt - started) / 1_000) * (1 / done - 1);
+			this.#context.onStep?.({ exponent: this.#exponent, kind: "proof", done, secondsToGo });
+		};
 	}
 
 	/** Looks for a proof of this test that an earlier process wrote. */
@@ -140,12 +173,16 @@ export class Prover {
 
 	/** Resolves when the disk seems to have space for the file. A quota shows only when the file is written. */
 	async #waitForDiskSpace(): Promise<void> {
-		const { signal } = this.#context;
-		for (let freeBytes = 0; freeBytes < proofFileBytes(this.#exponent, this.#options.power);) {
-			await sleep(DISK_POLL_INTERVAL_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
+		for (let freeBytes = 0; freeBytes < proofFileBytes(this.#exponent, this.#store?.power ?? 0);) {
+			await this.#sleep(DISK_POLL_INTERVAL_MS);
 			const { bavail, bsize } = await statfs(this.#context.dataDir);
 			freeBytes = bavail * bsize;
 		}
+	}
+
+	#sleep(ms: number): Promise<void> {
+		const { signal } = this.#context;
+		return sleep(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
 	}
 
 	/** Returns undefined, so that callers can log and give up in one statement. */

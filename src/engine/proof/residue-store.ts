@@ -2,15 +2,17 @@
 // proofPoints(), each in its own file. They are read only after the test has ended and been checked. If the test rolls back after an error or a
 // crash, it simply overwrites the later files.
 //
-// While the disk is full, a few residues wait in memory. If more pile up, or after any other error in writing, the test continues without storing any.
+// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the
+// power is lowered: the points of a lower power are every second one, so half of the files are freed.
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { sync } from "../../platform/atomic-file.ts";
-import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { open, readFile, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { readIfPresent, sync } from "../../platform/atomic-file.ts";
+import { attempt } from "../../common/attempt.ts";
+import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
+import { open, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 
-/** How many residues may wait for disk space. Each has up to 35 MB. */
+/** How many residues may wait in memory. Each has up to 35 MB. */
 const MAX_PENDING = 8;
 
 interface ResidueStoreOptions {
@@ -24,123 +26,142 @@ interface ResidueStoreOptions {
 }
 
 export class ResidueStore {
-	/** The largest power up to the requested one for which no residue was missing at the start. */
-	readonly power: number;
 	readonly #options: ResidueStoreOptions;
-	readonly #points: readonly number[];
-	/** Files written since the last flush(). */
-	#unsynced: string[] = [];
+	#power = 0;
+	/** The iterations whose residues this power needs, ascending. */
+	#points: readonly number[] = [];
+	/** The iterations whose files were written since the last flush(). */
+	readonly #unsynced = new Set<number>();
 	/** The contents of files that have not been written yet, by iteration. */
 	readonly #pending = new Map<number, Buffer>();
-	#hasLoggedFullDisk = false;
-	#hasFailed = false;
+	/** Why the last write failed, or undefined if it succeeded. */
+	#writeError: Error | undefined;
 
 	constructor(options: ResidueStoreOptions) {
 		this.#options = options;
-		this.#unlessFailed(() => this.#renameOldFiles());
+		attempt(() => this.#renameOldFiles(), undefined);
 		let { power } = options;
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
 		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
-		this.power = power;
-		this.#points = proofPoints(options.exponent, power).toSorted((a, b) => a - b);
+		this.#setPower(power);
+	}
+
+	/** The power of the proof that these residues allow. It is at most the requested one, and never rises. */
+	get power(): number {
+		return this.#power;
 	}
 
 	/** Returns the first iteration after the given one whose residue is needed, or infinity. */
 	nextIteration(iteration: number): number {
-		return (this.#hasFailed ? undefined : this.#points.find((point) => point > iteration)) ?? Number.POSITIVE_INFINITY;
+		return this.#points.find((point) => point > iteration) ?? Number.POSITIVE_INFINITY;
 	}
 
 	/** Stores a residue, little-endian. After a rollback, this may be called again for the same iteration. */
 	add(iteration: number, bytes: Uint8Array): void {
 		this.#pending.set(iteration, Buffer.concat([bytes, hash("sha256", bytes, "buffer")]));
-		this.#unlessFailed(() => this.#writePending());
-	}
-
-	/** Makes the residues received so far survive a power failure, except for those that still wait for disk space. */
-	async flush(): Promise<void> {
-		this.#unlessFailed(() => this.#writePending());
-		try {
-			await Promise.all(
-				this.#unsynced.splice(0).map(async (path) => {
-					await using file = await open(path, "r+");
-					await sync(file);
-				}),
-			);
-		} catch (error) {
-			this.#fail(error);
+		this.#writePending();
+		// This ends at power 3 at the latest, all of whose residues fit into memory.
+		while (this.#pending.size > MAX_PENDING) {
+			this.#lowerPower("residues cannot be written");
+			this.#writePending();
 		}
 	}
 
-	/** Returns undefined if the file is missing or damaged. */
+	/** Makes the residues received so far survive a power failure, except for those that still cannot be written. */
+	async flush(): Promise<void> {
+		this.#writePending();
+		// A residue that is only in memory is lost at the next stop, which may cost the whole proof.
+		while (isDiskFull(this.#writeError) && this.makeRoom()) this.#writePending();
+		const syncFile = async (iteration: number): Promise<void> => {
+			await using file = await open(this.#path(iteration), "r+");
+			await sync(file);
+			this.#unsynced.delete(iteration);
+		};
+		// After a failure, the next flush tries again.
+		await Promise.all([...this.#unsynced].map((iteration) => explainIfRefused(syncFile(iteration))));
+	}
+
+	/** Lowers the power by one if that frees disk space. Returns whether it did. */
+	makeRoom(): boolean {
+		if (this.#power <= 1) return false;
+		const kept = new Set(proofPoints(this.#options.exponent, this.#power - 1));
+		if (!this.#points.some((point) => !kept.has(point) && existsSync(this.#path(point)))) return false;
+		this.#lowerPower("the disk is full");
+		return true;
+	}
+
+	/** Returns undefined if the file is missing or damaged. Rejects if the system cannot read it, which may pass. */
 	async read(iteration: number): Promise<Buffer | undefined> {
-		const content = this.#pending.get(iteration) ?? (await readFile(this.#path(iteration)).catch(() => undefined));
+		const content = this.#pending.get(iteration) ?? (await readIfPresent(this.#path(iteration)));
 		if (content === undefined) return undefined;
 		const bytes = content.subarray(0, Math.ceil(this.#options.exponent / 8));
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;
 	}
 
-	/** Returns the largest power for which no residue is missing or damaged. */
-	async intactPower(): Promise<number> {
-		for (let { power } = this; power > 0; power--) {
-			let isIntact = true;
-			for (const point of proofPoints(this.#options.exponent, power)) isIntact &&= (await this.read(point)) !== undefined;
-			if (isIntact) return power;
+	/** Lowers the power until no residue is missing or damaged. With `isLastTry`, one that cannot be read counts as missing. */
+	async dropDamaged(isLastTry: boolean): Promise<void> {
+		const read = (point: number) => (isLastTry ? this.read(point).catch(() => undefined) : this.read(point));
+		for (const point of this.#points) {
+			if (!this.#points.includes(point) || (await read(point)) !== undefined) continue;
+			while (this.#points.includes(point)) this.#setPower(this.#power - 1);
 		}
-		return 0;
 	}
 
 	async remove(): Promise<void> {
 		await rm(this.#options.folder, { recursive: true, force: true });
 	}
 
+	#lowerPower(reason: string): void {
+		this.#setPower(this.#power - 1);
+		this.#options.onWarning(
+			`M${this.#options.exponent}: ${reason}: the proof gets power ${this.#power}, which needs half as many residues`,
+		);
+	}
+
+	/** Also frees the residues that this power does not need. */
+	#setPower(power: number): void {
+		const { exponent, folder } = this.#options;
+		this.#power = power;
+		this.#points = power === 0 ? [] : proofPoints(exponent, power).toSorted((a, b) => a - b);
+		const needed = new Set(this.#points);
+		for (const collection of [this.#pending, this.#unsynced])
+			for (const iteration of collection.keys()) if (!needed.has(iteration)) collection.delete(iteration);
+		for (const name of attempt(() => readdirSync(folder), []))
+			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) attempt(() => rmSync(join(folder, name)), undefined);
+	}
+
 	/** Earlier versions gave a residue the suffix ".unverified" until an error check had covered it. */
 	#renameOldFiles(): void {
 		const { folder } = this.#options;
-		for (const name of existsSync(folder) ? readdirSync(folder) : [])
+		for (const name of readdirSync(folder))
 			if (name.endsWith(".unverified")) renameSync(join(folder, name), this.#path(Number.parseInt(name, 10)));
 	}
 
 	#writePending(): void {
+		const { folder, exponent, onWarning } = this.#options;
 		for (const [iteration, content] of this.#pending) {
 			const path = this.#path(iteration);
 			try {
-				mkdirSync(this.#options.folder, { recursive: true });
+				mkdirSync(folder, { recursive: true });
 				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
 				writeFileSync(path, content);
 			} catch (error) {
-				if (!isDiskFull(error) || this.#pending.size > MAX_PENDING) throw error;
+				if (!isSystemError(error)) throw error;
 				// Removes the incomplete file, which would waste space.
-				rmSync(path, { force: true });
-				if (!this.#hasLoggedFullDisk)
-					this.#options.onWarning(`M${this.#options.exponent}: the disk is full: residues for the proof wait in memory`);
-				this.#hasLoggedFullDisk = true;
+				attempt(() => rmSync(path, { force: true }), undefined);
+				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
+				if (this.#writeError === undefined) onWarning(`M${exponent}: ${reason}: residues for the proof wait in memory`);
+				this.#writeError = error;
 				return;
 			}
 			this.#pending.delete(iteration);
-			this.#unsynced.push(path);
+			this.#unsynced.add(iteration);
 		}
-		this.#hasLoggedFullDisk = false;
+		this.#writeError = undefined;
 	}
 
 	#path(iteration: number): string {
 		return join(this.#options.folder, `${iteration}.residue`);
-	}
-
-	#unlessFailed(action: () => void): void {
-		try {
-			if (!this.#hasFailed) action();
-		} catch (error) {
-			this.#fail(error);
-		}
-	}
-
-	#fail(error: unknown): void {
-		if (!isSystemError(error)) throw error;
-		this.#hasFailed = true;
-		this.#pending.clear();
-		this.#options.onWarning(
-			`M${this.#options.exponent}: cannot store residues for a proof, the test continues without one: ${error.message}`,
-		);
 	}
 }
 

@@ -1,7 +1,8 @@
 // Stores the saves (checkpoint files) of a long computation in the data folder. The latest two are kept, and each is written under a temporary name
 // and then renamed, so that a readable save survives a crash or power failure at any moment. save-file.ts defines their format.
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
 import { EngineError, type TestKind } from "../engine.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
@@ -27,6 +28,13 @@ export function saveStoreFor(dataDir: string | null, name: string, onWarning: (l
 
 export function hasSave(dataDir: string | null, exponent: number, kind: TestKind): boolean {
 	return saveStoreFor(dataDir, saveName(exponent, kind), () => {})?.exists ?? false;
+}
+
+/** The bound B1 of a first stage of P-1 that has a save, if there is one. */
+export function savedB1(dataDir: string | null, exponent: number): number | undefined {
+	const names = dataDir === null ? [] : attempt(() => readdirSync(testsFolder(dataDir)), []);
+	const pattern = new RegExp(`^M${exponent}-p-1-(\\d+)\\.save$`);
+	return names.flatMap((name) => pattern.exec(name)?.[1] ?? []).map(Number)[0];
 }
 
 interface SavedWork extends Pick<SequenceState, "exponent" | "kind"> {

@@ -1,7 +1,7 @@
 // The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short steps, so that the process can handle messages in
 // between. After each step it checks the rounding error of the floating-point arithmetic. After an error it rolls back and retries with a safer
 // squarer. It also reports progress, and saves the state regularly and when aborted.
-import { EngineError, type History, type TestProgress, UNRELIABLE } from "../engine.ts";
+import { EngineError, type History, type StepProgress, type TestProgress, UNRELIABLE } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -19,6 +19,9 @@ export const PROGRESS_INTERVAL_MS = 500;
 const OLD_WEIGHT = 0.8;
 /** The largest share of the time that regular saves may take, unless `saveIntervalMs` is 0. */
 const MAX_SAVE_SHARE = 0.01;
+/** Most saves hold up to three residues (save-file.ts). */
+const RESIDUES_PER_SAVE = 3;
+const DAY_MS = 86_400_000;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
 
@@ -28,11 +31,16 @@ export interface WorkContext {
 	readonly dataDir: string | null;
 	/** Time between two saves, or 0 to save after each step. If a save itself takes long, there is more time between them. */
 	readonly saveIntervalMs: number;
+	/** If regular saves would write more than this, there is more time between them too. Default: no limit. */
+	readonly saveBytesPerDay?: number;
 	/** When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first. */
 	readonly signal: AbortSignal;
 	/** The Pick drops the private members, so that tests can pass a plain object. */
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
 	readonly onProgress: (progress: TestProgress) => void;
+	readonly onStep?: (progress: StepProgress) => void;
+	/** Called before the second stage of P-1 takes its memory. */
+	readonly onStageTwo?: () => void;
 	readonly onSquarings: (count: number) => void;
 	/** Called with one line for the log, for example when an error was repaired. */
 	readonly onWarning: (line: string) => void;
@@ -53,9 +61,10 @@ interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
  * squarer is closed.
  */
 export async function runSequence(sequence: Sequence, context: RunContext) {
-	const { signal, saveIntervalMs = Number.POSITIVE_INFINITY, squarers, onProgress, onSquarings, onWarning, store } = context;
+	const { signal, squarers, onProgress, onSquarings, onWarning, store } = context;
 	const earlier = context.history ?? { seconds: 0, errors: 0, roundOff: 0 };
 	const { exponent, iterations, kind } = sequence;
+	const saveIntervalMs = saveIntervalFor(exponent, context);
 	const resumedAt = sequence.iteration;
 	const started = now();
 	let lastReportAt = started;
@@ -145,4 +154,9 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 		sequence.squarer.close();
 		throw error;
 	}
+}
+
+function saveIntervalFor(exponent: number, { saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: RunContext): number {
+	const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
+	return Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);
 }

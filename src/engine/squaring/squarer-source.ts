@@ -77,6 +77,8 @@ interface SquarerSourceOptions {
 	readonly isNamed?: boolean;
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
+	/** The share of the slots that fit which may really be used. Default: 1. */
+	readonly slotShare?: number;
 	readonly plans: PlanFile;
 	/** Called with one line for the user if a kernel failed its check. */
 	readonly onRefused?: (line: string) => void;
@@ -137,7 +139,7 @@ export class SquarerSource {
 			if (this.#fits(exponent, slots)) fitting = slots;
 			else tooMany = slots;
 		}
-		return fitting;
+		return Math.floor(fitting * (this.#options.slotShare ?? 1));
 	}
 
 	/** Whether the slots fit with every length that fastest() may choose. More slots allow longer polynomials, which need a longer transform. */
@@ -220,7 +222,9 @@ export class SquarerSource {
 			return new TransformSquarer({ exponent, ...settings });
 		} catch (error) {
 			if (slots === 0 || !(error instanceof RangeError) || !error.message.includes("memory")) throw error;
-			throw new EngineError(`M${exponent}: the system does not give the memory that was to be used (${error.message})`);
+			throw new EngineError(
+				`M${exponent}: the system does not give the memory that was to be used (${error.message}): give less with --memory`,
+			);
 		}
 	}
 }

@@ -6,14 +6,15 @@ import {
 	type FactoredResult,
 	type OverallProgress,
 	type ResidueResult,
+	type StepProgress,
 	type TestKind,
 	type TestProgress,
 	type TestRequest,
 	UNRELIABLE,
 } from "../engine.ts";
 import type { FactoringContext } from "../factoring/factor-search.ts";
+import { firstUntriedK } from "../factoring/factoring.ts";
 import { now } from "../host/machine.ts";
-import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { residueFolder } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
 import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
@@ -24,6 +25,7 @@ import { runSequence } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { ProgressEstimate } from "./progress-estimate.ts";
+import { reportingPause } from "./step-progress.ts";
 
 export interface TestOrder extends TestRequest {
 	readonly exponent: number;
@@ -42,7 +44,8 @@ const MAX_CONFIRMATIONS = 5;
 interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
-	readonly squarer: Squarer;
+	/** Called after the save has been read, because it may take long, and the progress should be known by then. */
+	readonly createSquarer: () => Squarer | Promise<Squarer>;
 	/** Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a full test. */
 	readonly suffix: string;
 	readonly isConfirmation?: true;
@@ -62,13 +65,13 @@ export class ExponentTest {
 
 	constructor(order: TestOrder, context: TestContext) {
 		this.#order = order;
-		this.#context = context;
+		this.#context = { ...context, onStep: (step) => this.#onStep(step, context) };
 		this.#kind = order.kind ?? "LL";
 		this.#isFullTest = order.iterations === undefined;
-		const { exponent, factorFirst = true } = order;
+		const { exponent, factorFirst = true, triedElsewhere } = order;
 		const { factoring, squarers, onOverall } = context;
 		if (onOverall === undefined || !this.#isFullTest || exponent < MIN_EXPONENT_FOR_ESTIMATE) return;
-		const factoringStages = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent)) : [];
+		const factoringStages = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere) : [];
 		this.#estimate = new ProgressEstimate(exponent, [...factoringStages, [this.#kind, factoring.costs.testSeconds(exponent)]], onOverall);
 	}
 
@@ -82,10 +85,13 @@ export class ExponentTest {
 		const found = (factor: bigint) => ({ exponent, prime: false, factor: `${factor}`, seconds: (now() - started) / 1_000 }) as const;
 		if (triedElsewhere !== undefined) await factoring.recordElsewhere(exponent, triedElsewhere);
 		const toK = factoring.trialLimit(exponent);
-		const trialFactor = await factoring.trialFactor({ exponent, toK }, signal, (k) => this.#estimate?.update("TF", k / toK));
+		const fromK = firstUntriedK(exponent, triedElsewhere);
+		const onTried = (k: number): void => this.#estimate?.update("TF", (k - fromK) / (toK - fromK));
+		const trialFactor = await factoring.trialFactor({ exponent, toK }, signal, onTried);
 		if (trialFactor !== undefined) return found(trialFactor);
 		const bounds = await factoring.chooseBounds(exponent, this.#context.squarers.slotsFor(exponent));
 		if (bounds.b1 === 0) return undefined;
+		this.#estimate?.update("P-1", 0);
 		const { searchPMinusOne } = await import("../factoring/p-minus-1.ts");
 		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, { ...this.#context, onProgress: this.#onProgress });
 		if (factor === undefined) await factoring.recordBounds(exponent, bounds);
@@ -96,11 +102,11 @@ export class ExponentTest {
 	/** Runs the primality test itself, including the confirmation of a prime and the proof. */
 	async test(): Promise<ResidueResult> {
 		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true, factorFirst = true } = this.#order;
-		const { dataDir, signal, squarers, factoring } = this.#context;
+		const { dataDir, squarers, factoring } = this.#context;
 		this.#prover = await this.#createProver();
-		const squarer = await squarers.fastest(exponent, { iterations, pause: pauseUnlessAborted(signal) });
+		const createSquarer = () => squarers.fastest(exponent, { iterations, pause: reportingPause(exponent, "tuning", this.#context) });
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
-		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, squarer, suffix });
+		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
 		const isUnconfirmed = first.prime && !confirm;
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.
@@ -123,7 +129,7 @@ export class ExponentTest {
 			const { result } = await this.#run({
 				kind: "LL",
 				iterations: fullTestIterations(exponent, "LL"),
-				squarer: this.#context.squarers.different(exponent, first.transformLength),
+				createSquarer: () => this.#context.squarers.different(exponent, first.transformLength),
 				suffix: `-confirm${attempt}`,
 				isConfirmation: true,
 			});
@@ -141,12 +147,15 @@ export class ExponentTest {
 	}
 
 	/** Performs one run, resuming from its save if there is one. Also returns the complete final residue, for the proof. */
-	async #run({ kind, iterations, squarer, suffix, isConfirmation }: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
+	async #run({ kind, iterations, createSquarer, suffix, isConfirmation }: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
 		const { exponent } = this.#order;
 		const store = this.#storeFor(suffix);
 		const saved = await store?.read({ exponent, kind, iterations });
 		const iteration = saved?.state.current.iteration ?? 0;
-		if (saved !== undefined) this.#estimate?.resume(isConfirmation ? "confirmation" : kind, saved.history.seconds);
+		const stage = isConfirmation ? "confirmation" : kind;
+		if (saved !== undefined) this.#estimate?.resume(stage, saved.history.seconds);
+		this.#estimate?.update(stage, Math.min(1, iteration / iterations));
+		const squarer = await createSquarer();
 		const residues = kind === "PRP" ? this.#prover?.residuesFrom(iteration) : undefined;
 		const start = { squarer, iterations, resume: saved?.state };
 		const sequence = kind === "LL" ? new LucasLehmer(start) : new ProbablePrime({ ...start, residues });
@@ -189,8 +198,15 @@ export class ExponentTest {
 
 	readonly #onProgress = (progress: TestProgress): void => {
 		this.#context.onProgress(progress);
-		const { kind, iteration, iterations, isConfirmation } = progress;
-		// The verification of the new proof is not a stage of the test.
-		if (kind !== "verify" && kind !== "cert") this.#estimate?.update(isConfirmation ? "confirmation" : kind, iteration / iterations);
+		const { exponent, kind, iteration, iterations, msPerIteration, isConfirmation } = progress;
+		const done = iteration / iterations;
+		if (kind !== "verify" && kind !== "cert") return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
+		// The new proof is being verified.
+		this.#estimate?.updateStep({ exponent, kind: "proof", done, secondsToGo: ((iterations - iteration) * msPerIteration) / 1_000 });
 	};
+
+	#onStep(step: StepProgress, context: TestContext): void {
+		context.onStep?.(step);
+		this.#estimate?.updateStep(step);
+	}
 }

@@ -1,5 +1,5 @@
 // Combines the progress of a test's stages (factoring, the test itself, the run that confirms a prime) into one completed share and one remaining time.
-import type { OverallProgress, Stage } from "../engine.ts";
+import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
 /** The estimate shifts from the expected speed to the measured one over this share of a stage. */
@@ -12,11 +12,15 @@ export class ProgressEstimate {
 	readonly #expectedSeconds: Map<Stage, number>;
 	/** The point from which the speed of the current stage is measured: its first update, or its start if it was resumed. */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
+	/** The overall progress at the last update. */
+	#latest: Pick<OverallProgress, "stage" | "done" | "secondsToGo">;
 
 	constructor(exponent: number, expected: readonly (readonly [Stage, number])[], onOverall: (progress: OverallProgress) => void) {
 		this.#exponent = exponent;
 		this.#expectedSeconds = new Map(expected);
 		this.#onOverall = onOverall;
+		const secondsToGo = expected.reduce((total, [, seconds]) => total + seconds, 0);
+		this.#latest = { stage: expected[0]![0], done: 0, secondsToGo };
 	}
 
 	/** Call this when a stage is resumed from a save, with the time that it has taken so far. */
@@ -38,11 +42,13 @@ export class ProgressEstimate {
 		const weight = Math.min(1, progressSeen / MEASURED_SHARE);
 		const measured = (now() - this.#baseline.at) / 1_000 / progressSeen;
 		const seconds = progressSeen > 0 ? weight * measured + (1 - weight) * expected : expected;
-		this.#onOverall({
-			exponent: this.#exponent,
-			stage,
-			done: (before + done * expected) / (before + expected + after),
-			secondsToGo: (1 - done) * seconds + after,
-		});
+		this.#latest = { stage, done: (before + done * expected) / (before + expected + after), secondsToGo: (1 - done) * seconds + after };
+		this.#onOverall({ exponent: this.#exponent, stageDone: done, ...this.#latest });
+	}
+
+	/** Reports a step between two stages. Steps are short compared with the test, so the overall share stands still. */
+	updateStep({ kind, done, secondsToGo }: StepProgress): void {
+		const overall = kind === "proof" ? { done: 1, secondsToGo } : { ...this.#latest, secondsToGo: this.#latest.secondsToGo + secondsToGo };
+		this.#onOverall({ exponent: this.#exponent, stage: this.#latest.stage, step: kind, stageDone: done, ...overall });
 	}
 }

@@ -14,7 +14,7 @@ const LL = {
 	errors: 0,
 	resumedAt: 0,
 } as const;
-const TF = { exponent: 61, kind: "TF", bits: 40, done: 0.5 } as const;
+const TF = { exponent: 61, kind: "TF", bits: 40, done: 0.5, secondsToGo: 7_200 } as const;
 
 function parseAssignment(line: string): Assignment {
 	const parsed = parseLine(line);
@@ -35,7 +35,7 @@ describe("the progress of the workers", () => {
 		progress.log("all of us");
 		expect(written).toEqual([
 			expect.stringMatching(/^worker 2: M86243 LL 25.00 %.*\n$/),
-			"worker 1: M61: 50.00 % of the candidates below 2^40.0\n",
+			"worker 1: M61: 50.00 % of the candidates below 2^40.0, 2 h to go\n",
 			"all of us\n",
 		]);
 	});

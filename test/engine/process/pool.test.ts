@@ -217,7 +217,7 @@ describe("the pool", () => {
 	});
 
 	it("completes the tests of a compute process that was killed", async () => {
-		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.2, ...SLOW });
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.2, saveBytesPerDay: 1e15, ...SLOW });
 		let killed = false;
 		const result = pool.test(374_587, {
 			iterations: 10_000,
@@ -236,7 +236,7 @@ describe("the pool", () => {
 	});
 
 	it("continues a test whose process dies repeatedly, as long as each one makes progress", { tags: "long" }, async () => {
-		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05 });
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05, saveBytesPerDay: 1e15 });
 		const killed = new Set<number>();
 		const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
 			if (killed.size === 7 || iteration < resumedAt + 300) return;

@@ -1,5 +1,5 @@
 // The engine's proofs, from the first stored residue to the file, checked by the reference verifier, also after stops and damage.
-import { cpSync, existsSync } from "node:fs";
+import { cpSync, existsSync, rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -156,6 +156,12 @@ describe("a proof that the engine makes", () => {
 		}
 	});
 
+	it("is made after all if its folder cannot be written at first", async () => {
+		await writeFile(join(dataDir, "proofs"), "a file in the way");
+		const onWarning = (): void => rmSync(join(dataDir, "proofs"));
+		expect((await testWithProof(1_279, 3, { name: "proofs/made.proof", onWarning })).proof).toMatchObject({ power: 3 });
+	});
+
 	it("leaves no files behind if the test resumes without a proof", async () => {
 		const abort = new AbortController();
 		let done = 0;
@@ -215,15 +221,38 @@ describe("the stored residues", () => {
 		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
 	});
 
-	it("cost only the proof, not the test, if they cannot be written", async () => {
+	it("wait in memory during an outage, and then give a lower power instead of none", async () => {
 		const lines: string[] = [];
-		const folder = join("/dev/null", "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => lines.push(line) });
-		store.add(16, Uint8Array.of(5));
-		store.add(32, Uint8Array.of(5));
+		const folder = join(dataDir, "residues");
+		await writeFile(folder, "a file in the way");
+		const store = new ResidueStore({ folder, exponent: 1_279, power: 5, resumedAt: 0, onWarning: (line) => lines.push(line) });
+		const addUpTo = (last: number, from: number): void => {
+			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at)) store.add(at, new Uint8Array(160).fill(at));
+		};
+		addUpTo(320, 0);
 		await store.flush();
-		expect(store.nextIteration(32)).toBe(Number.POSITIVE_INFINITY);
-		expect(lines).toHaveLength(1);
+		expect(store.power).toBe(5);
+		addUpTo(640, 320);
+		await rm(folder);
+		addUpTo(1_279, 640);
+		await store.dropDamaged(false);
+		expect(store.power).toBe(4);
+		expect((await readdir(folder)).toSorted()).toEqual(
+			proofPoints(1_279, 4)
+				.map((point) => `${point}.residue`)
+				.toSorted(),
+		);
+		expect(lines).toEqual([expect.stringContaining("wait in memory"), expect.stringContaining("gets power 4")]);
+	});
+
+	it("are freed as far as a lower power does not need them", async () => {
+		const options = { folder: join(dataDir, "residues"), exponent: 127, resumedAt: 0, onWarning: () => {} };
+		const store = new ResidueStore({ ...options, power: 4 });
+		expect(store.makeRoom(), "there is nothing to free yet").toBe(false);
+		for (const point of proofPoints(127, 4)) store.add(point, new Uint8Array(16));
+		expect([store.makeRoom(), store.power, (await readdir(options.folder)).length]).toEqual([true, 3, 8]);
+		expect(new ResidueStore({ ...options, power: 2, resumedAt: 127 }).power).toBe(2);
+		expect(await readdir(options.folder)).toHaveLength(4);
 	});
 
 	it("are at the same iterations as in other GIMPS programs", () => {

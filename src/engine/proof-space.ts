@@ -1,0 +1,49 @@
+// Divides the disk among the proofs of tests that run at the same time, so that together they never
+// plan with more than there is. It looks only at the disk, so a restart leads to the same plan.
+import { readdir, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { residueFolder } from "./proof-power.ts";
+import { testsFolder } from "./saves/saves.ts";
+
+/** The rest is left to other programs. */
+const MAX_SHARE_OF_SPACE = 0.9;
+/** A test has two saves and writes a third, each with three residues. */
+const RESIDUES_IN_SAVES = 9;
+
+interface ProofSpaceRequest {
+	/** An existing folder. */
+	readonly dataDir: string;
+	readonly exponent: number;
+	/** How many tests may run at the same time. */
+	readonly workers: number;
+}
+
+/** The bytes that one test may use for its residues and its proof, including the residues that it has stored already. */
+export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceRequest): Promise<number> {
+	const { bavail, bsize } = await statfs(dataDir);
+	const saves = RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
+	const ownFolder = residueFolder(dataDir, exponent);
+	const own = (await measure(ownFolder)).bytes;
+	// A test that has stored residues has made its saves as well.
+	const free = MAX_SHARE_OF_SPACE * bavail * bsize - (own === 0 ? workers * saves : 0);
+	const folders = (await namesIn(testsFolder(dataDir)))
+		.filter((name) => name.endsWith("-residues"))
+		.map((name) => join(testsFolder(dataDir), name));
+	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
+	// Older folders belong to tests that wait, and will not become free soon.
+	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
+	const equalShare = (free + own + running.reduce((sum, { bytes }) => sum + bytes, 0)) / workers;
+	// A test keeps what it has, even if that is above its share, and never counts on what others hold.
+	return Math.max(0, own + free / workers, Math.min(equalShare, own + free));
+}
+
+/** The total size of the files in a folder, and when the last one was written. Both are 0 without a folder. */
+async function measure(folder: string): Promise<{ readonly bytes: number; readonly changedAt: number }> {
+	const found = await Promise.all((await namesIn(folder)).map((name) => stat(join(folder, name)).catch(() => undefined)));
+	const files = found.filter((file) => file !== undefined);
+	return { bytes: files.reduce((sum, { size }) => sum + size, 0), changedAt: Math.max(0, ...files.map(({ mtimeMs }) => mtimeMs)) };
+}
+
+function namesIn(folder: string): Promise<string[]> {
+	return readdir(folder).catch(() => []);
+}
