@@ -1,18 +1,12 @@
 // Programs that use the last release must work with the present version: everything that it offered still exists. The tables only grow.
 // A line of surface.json may be changed by hand only if a wrong result was corrected, and the commit must say why.
+import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
-import type { ClusterState, LogEntry, NodeState, SeenFinds } from "../../src/http/contract.ts";
+import { ROOT } from "../end-to-end/daemon-process.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import type * as Released from "./http-fields.ts";
 import released from "./surface.json" with { type: "json" };
 import { surface } from "./surface.ts";
-
-// The type check fails if a field is missing or has another type.
-export const state = (current: NodeState): Released.NodeState => current;
-export const entry = (current: LogEntry): Released.LogEntry => current;
-export const finds = (current: SeenFinds): Released.SeenFinds => current;
-export const cluster = (current: ClusterState): Released.ClusterState => current;
 
 describe("compared with the last release", async () => {
 	const current = await surface();
@@ -32,6 +26,11 @@ describe("compared with the last release", async () => {
 			expect(current.words[command]).toEqual(expect.arrayContaining(released.words[command as keyof typeof released.words]));
 		},
 	);
+
+	it("all fields of the HTTP API have their types", () => {
+		const args = [`${ROOT}node_modules/typescript/bin/tsc`, "-p", import.meta.dirname];
+		expect(spawnSync(process.execPath, args, { encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
+	});
 
 	it.each(["routes", "log", "metrics"] as const)("all %s still exist", (part) => {
 		expect(released[part].filter((each) => !current[part].includes(each))).toEqual([]);
