@@ -7,6 +7,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const ROOT = fileURLToPath(new URL("../", import.meta.url));
+/** The versions of Node that may be fetched, with the hashes of their npm packages. */
+export const RUNTIMES_FILE = join(ROOT, "bin", "runtimes.json");
 const MIN_NODE_MAJOR = 24;
 const IS_WINDOWS = process.platform === "win32";
 
@@ -39,7 +41,7 @@ export function findNode() {
 }
 
 /**
- * Like findNode(), but also fetches a Node if there is none, or if the fetched one is no longer a version that package.json pins. If that update fails,
+ * Like findNode(), but also fetches a Node if there is none, or if the fetched one is no longer a version that runtimes.json pins. If that update fails,
  * the earlier one is returned. Throws SetupError if there is no usable Node at all.
  */
 export function currentNode(report) {
@@ -57,14 +59,14 @@ export function currentNode(report) {
 	}
 }
 
-/** The versions that package.json pins for the platform of this npm package, the newest first. */
+/** The versions that runtimes.json pins for the platform of this npm package, the newest first. */
 export function pinnedNodes(name = RUNTIME_PACKAGE) {
-	const { runtimes } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")).config;
+	const runtimes = JSON.parse(readFileSync(RUNTIMES_FILE, "utf8"));
 	return runtimes.flatMap(({ version, integrity }) => (integrity[name] === undefined ? [] : [{ version, integrity: integrity[name] }]));
 }
 
 /**
- * Fetches the newest Node that package.json pins and that starts here, and returns its path. Throws SetupError.
+ * Fetches the newest Node that runtimes.json pins and that starts here, and returns its path. Throws SetupError.
  * `report` receives messages for the user, and `npmOptions` are passed to npm.
  */
 export function fetchNode(report, npmOptions = []) {
@@ -79,7 +81,9 @@ export function fetchNode(report, npmOptions = []) {
 	let failure = "";
 	for (const pinned of candidates) {
 		const { version } = pinned;
-		report(`Node ${process.versions.node} is too old for this program (it needs ${MIN_NODE_MAJOR}): fetching ${version} from npm`);
+		report(
+			`Node ${process.versions.node} is too old for this program (it needs ${MIN_NODE_MAJOR}): fetching ${version} from npm (about 150 MB)`,
+		);
 		try {
 			installRuntime(tempFolder, pinned, RUNTIME_PACKAGE, npmOptions);
 			failure = probe(nodeBinaryIn(tempFolder)).reason;

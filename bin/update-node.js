@@ -1,31 +1,28 @@
-// `npm run update:node`: pins in package.json the newest Node that npm has for each platform, with the hash of its package, and prints what changed.
+// `npm run update:node`: pins in runtimes.json the newest Node that npm has for each platform, with the hash of its package, and prints what changed.
 // It stays within the major versions that are pinned: to move to another, change the first number of a version by hand, then run this.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { ROOT } from "./runtime.js";
+import { RUNTIMES_FILE } from "./runtime.js";
 
-const file = join(ROOT, "package.json");
-const manifest = JSON.parse(readFileSync(file, "utf8"));
 /** For each version of Node: the hashes of its npm packages, by package name. */
 const newest = {};
-for (const { version, integrity } of manifest.config.runtimes)
+for (const { version, integrity } of JSON.parse(readFileSync(RUNTIMES_FILE, "utf8")))
 	for (const name of Object.keys(integrity)) {
 		const found = newestOf(name, Number.parseInt(version, 10));
 		(newest[found.version] ??= {})[name] = found["dist.integrity"];
 		process.stdout.write(`${name} ${version}${found.version === version ? " is npm's newest" : ` -> ${found.version}`}\n`);
 	}
-manifest.config.runtimes = Object.keys(newest)
+const runtimes = Object.keys(newest)
 	.toSorted((a, b) => compare(b, a))
 	.map((version) => ({ version, integrity: newest[version] }));
-writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
+writeFileSync(RUNTIMES_FILE, `${JSON.stringify(runtimes, null, 2)}\n`);
 
 function newestOf(name, major) {
 	const args = ["view", `${name}@${major}`, "version", "dist.integrity", "--json"];
 	const shell = process.platform === "win32";
 	const { status, stdout } = spawnSync("npm", args, { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"], shell });
 	if (status !== 0) {
-		process.stderr.write(`npm did not say which versions of ${name}@${major} it has: package.json stays as it was\n`);
+		process.stderr.write(`npm did not say which versions of ${name}@${major} it has: runtimes.json stays as it was\n`);
 		process.exit(1);
 	}
 	// If there is only one version, npm prints it without a list.

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { VERSION } from "../../../src/platform/version.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { until } from "../../end-to-end/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
@@ -86,7 +87,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		await until("the line is done", () => output.includes('"exponent":61'));
 		expect(output).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
 		const settings = readFileSync(join(folder, "prime.ini"), "utf8");
-		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", "program = gimps-node 0.1.0"]) expect(settings).toContain(setting);
+		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`]) expect(settings).toContain(setting);
 		await until("it has a lock", () => existsSync(join(folder, "other.lck")));
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);
@@ -166,7 +167,11 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
 			expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
 			expect(proofs.size).toBe(2);
-			expect(calls.find(({ t }) => t === "uc")).toMatchObject({ a: expect.stringContaining("gimps-node,v0.1.0"), u: "me", cn: "lab7" });
+			expect(calls.find(({ t }) => t === "uc")).toMatchObject({
+				a: expect.stringContaining(`gimps-node,v${VERSION}`),
+				u: "me",
+				cn: "lab7",
+			});
 			expect(calls.some(({ t }) => t === "ap")).toBe(true);
 		});
 

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { VERSION } from "../../../src/platform/version.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { until } from "../../end-to-end/until.ts";
 import { ENVIRONMENT, ON_TERMINAL } from "../gimps-node.ts";
@@ -82,7 +83,7 @@ describe("the command work", () => {
 		expect(await text()).toBe(`${left.join("\n")}\n`);
 		const found = await results();
 		expect(work.out()).toBe(await text("results.json.txt"));
-		const program = { name: "gimps-node", version: "0.1.0" };
+		const program = { name: "gimps-node", version: VERSION };
 		const sha3 = certificateHash(littleEndian(powerResidue(1_279, 500, 12_345n), 160));
 		const origin = { user: "me", computer: "häl", program, timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/) };
 		const trialFields = { ...origin, os: expect.any(Object), checksum: { version: 1, checksum: expect.stringMatching(/^[\dA-F]{8}$/) } };
