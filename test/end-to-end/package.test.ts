@@ -65,7 +65,9 @@ test.skipIf(skipReason !== undefined || !isOld)("on an old Node fetches a newer 
 	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
 	const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
 	expect(await command.ended).toEqual({ code: 1, signal: null });
-	expect(command.stderr).toMatch(/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/);
+	expect(command.stderr).toMatch(
+		/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
+	);
 	expect(command.stderr).toMatch(/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/);
 });
 
