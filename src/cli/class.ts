@@ -1,30 +1,55 @@
 // The command class: a lesson on a LAN. The teacher's machine runs a network and its page; every student's machine adds a node of its own.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
-import { MAX_CLUSTER_NODES, CLUSTER_OPTIONS } from "../config/options.ts";
-import { type Config, optionGroup, readConfig } from "../config/reading.ts";
+import { attempt } from "../common/attempt.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
+import { type Config, environmentName, optionGroup, readConfig } from "../config/reading.ts";
 import * as parse from "../config/values.ts";
 import type { Cluster } from "../lab/cluster/cluster.ts";
 import { Classroom } from "../lab/programs/classroom.ts";
-import type { Programs } from "../lab/programs/programs.ts";
-import { builtInNodeCommand, runCluster } from "./cluster.ts";
+import { PORT_OFFSET, programNodeId, type Programs } from "../lab/programs/programs.ts";
+import { firstFreePort } from "../platform/free-ports.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
+import { builtInNodeCommand, runCluster } from "./cluster.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 import { CommandError } from "./shutdown.ts";
 
 /** The network starts with this many nodes of gimps-node itself, so that students' nodes can be given a neighbour that works. */
 const BUILT_IN_NODES = 3;
+/** A hundred students, and room for those who return under another name or from another device. */
+const MAX_STUDENTS = 150;
+/** If the default port of the page for browsers is in use, for example by another class, this many ports are tried. */
+const VISITORS_PORTS_TRIED = 10;
+const ADDRESS_CHECK_INTERVAL_MS = 3_000;
+
+type ClassConfig = Config<typeof CLASS_OPTIONS>;
 
 const CLASS_OPTIONS = optionGroup("Class:", {
 	join: { help: "join a class: HOST:PORT of the teacher's machine, which prints this address", read: parse.address },
 	name: { help: "with --join: name shown to the others; default: your user name, or for root the host name", read: parse.nodeName },
-	wait: { help: "with --join: seconds to wait if the teacher's side restarts", fallback: "60", read: parse.integer(0, 3_600) },
+	wait: { help: "with --join: seconds to wait if the class cannot be reached", fallback: "60", read: parse.integer(0, 3_600) },
 	port: { help: "port at which students join the class", fallback: "7200", read: parse.port },
 	http: CLUSTER_OPTIONS.http,
-	visitors: { help: "port of the page on which students write a node in their browser", fallback: "8090", read: parse.port },
+	...HTTP_ACCESS_OPTIONS,
+	visitors: { help: "port of the page on which students write a node in their browser, or off", fallback: "8090", read: parsePortOrOff },
+	"public-url": {
+		...CLUSTER_OPTIONS["public-url"],
+		help: "URL at which students reach the page of --visitors, if it has a DNS name or a proxy; its host also goes into the command to join",
+	},
 	"base-port": { ...CLUSTER_OPTIONS["base-port"], fallback: "7001" },
-	"data-dir": { help: "folder for the logs of the nodes and the results of the class", fallback: "gimps-class", read: parse.path },
+	"data-dir": {
+		help: "folder for the logs and the results; with --join: for the token by which the class recognises you",
+		fallback: "gimps-class",
+		read: parse.path,
+	},
 });
+
+function parsePortOrOff(text: string): number | null {
+	if (/^(off|no|false|0)$/i.test(text)) return null;
+	const port = attempt(() => parse.port(text), null);
+	if (port === null) throw new Error("must be off, or a whole number from 1 to 65535");
+	return port;
+}
 
 export const classCommand = defineCommand(CLASS_OPTIONS, {
 	command: "class",
@@ -35,31 +60,40 @@ export const classCommand = defineCommand(CLASS_OPTIONS, {
 			.example(`$0 class --join 10.0.0.1:7200 -- ${EXAMPLE_COMMAND}`, "join a class with a node of your own"),
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
-		return config.join === null ? teach(config) : attend(config, config.join, command);
+		const isDefaultPort = argv["visitors"] === undefined && process.env[environmentName("visitors")] === undefined;
+		// The nodes that the class starts have options of the same names, which mean something else.
+		for (const name of Object.keys(CLASS_OPTIONS)) delete process.env[environmentName(name)];
+		return config.join === null ? teach(config, isDefaultPort) : attend(config, config.join, command);
 	},
 });
 
 /** Joins a class with the student's own node, or with a built-in node if the command is empty. */
-async function attend({ name, wait }: Config<typeof CLASS_OPTIONS>, teacher: string, command: readonly string[]): Promise<void> {
+async function attend({ name, wait, "data-dir": dataFolder }: ClassConfig, teacher: string, command: readonly string[]): Promise<void> {
 	const { attendClass } = await import("../lab/programs/student.ts");
-	const { username } = userInfo();
 	await attendClass({
 		teacher: parseAddress(teacher)!,
-		name: name ?? (username === "root" ? hostname() : username),
+		name: name ?? defaultStudentName(),
+		dataFolder,
 		command: command.length > 0 ? command : builtInNodeCommand(new Map([["data-dir", "{folder}"]])),
 		isJudged: command.length > 0,
 		waitSeconds: wait,
 	});
 }
 
+/** A user may have no entry in the system's list of users, as in a container or with some logins of a school. */
+function defaultStudentName(): string {
+	const username = attempt(() => userInfo().username, process.env["USER"] ?? "");
+	return username === "" || username === "root" ? hostname() : username;
+}
+
 /** Runs a cluster, and adds a node to it for each student who connects. */
-async function teach(config: Config<typeof CLASS_OPTIONS>): Promise<void> {
-	const { port, http, visitors, "base-port": basePort, "data-dir": folder } = config;
-	const invitation = `node bin/gimps-node.js class --join ${reachableAddress()}:${port}`;
-	process.stderr.write(
-		`students join with this command:\n\n  ${invitation}\n\nor, without installing anything, in a browser: ${reachableUrl(visitors)}\n\nTo join with a node of their own, they add: -- ${EXAMPLE_COMMAND}\n`,
-	);
-	const openClassroom = async (cluster: Cluster, { relay }: Programs): Promise<Classroom> => {
+async function teach(config: ClassConfig, mayMoveVisitors: boolean): Promise<void> {
+	const { port, http, "base-port": basePort, "data-dir": folder } = config;
+	const visitors = mayMoveVisitors ? await findVisitorsPort(config) : config.visitors;
+	const allIds = Array.from({ length: BUILT_IN_NODES + MAX_STUDENTS }, (_, index) => programNodeId(basePort, index));
+	const ids = allIds.filter((id, index) => index < BUILT_IN_NODES || id + PORT_OFFSET <= 65_535);
+	const invitation = new Invitation({ ...config, visitors });
+	const open = async (cluster: Cluster, { relay }: Programs): Promise<Classroom> => {
 		const classroom = new Classroom({
 			relay,
 			folder,
@@ -68,18 +102,67 @@ async function teach(config: Config<typeof CLASS_OPTIONS>): Promise<void> {
 			startNode: (id) => void cluster.start(id),
 			onChange: () => cluster.notify(),
 		});
-		// The students of an earlier run keep their node ids, which are ports counted from basePort.
-		const earlierIds = (await classroom.restore()).filter((id) => id < basePort + MAX_CLUSTER_NODES);
-		for (let id = basePort + BUILT_IN_NODES; id <= Math.max(...earlierIds); id++) cluster.addStopped();
-		cluster.lesson = () => ({ invitation, students: classroom.students });
+		cluster.lesson = () => ({ invitation: invitation.command, students: classroom.students });
+		invitation.onChange = () => cluster.notify();
+		// The students of an earlier run keep their node ids.
+		const earlierIds = await classroom.restore();
+		const lastIndex = ids.findLastIndex((id) => earlierIds.includes(id));
+		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();
 		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
 			throw new CommandError(`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: give another with --port`);
 		});
 		return classroom;
 	};
-	const network = { nodes: BUILT_IN_NODES, ours: BUILT_IN_NODES, links: 3, http, visitors, "base-port": basePort, "data-dir": folder };
+	const network = { nodes: BUILT_IN_NODES, ours: BUILT_IN_NODES, links: 3, http, "base-port": basePort, "data-dir": folder };
 	// The JSON format turns off the live view, which would hide the command for the students.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
-	const nodeOptions = new Map([["data-dir", folder]]);
-	await runCluster(clusterConfig, nodeOptions, builtInNodeCommand(nodeOptions), openClassroom);
+	// Every student may learn of a built-in node and dial it.
+	const nodeOptions = new Map(Object.entries({ "data-dir": folder, "max-links": String(2 * MAX_STUDENTS) }));
+	const access = { visitors, "public-url": config["public-url"], "http-host": config["http-host"], "http-allow": config["http-allow"] };
+	const lesson = { ids, open, onReady: () => invitation.announce() };
+	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);
+}
+
+/** Returns the default port of the page for browsers, or the next free one. If all are in use, the class runs without that page. */
+async function findVisitorsPort({ visitors, port, http }: ClassConfig): Promise<number | null> {
+	const candidates = Array.from({ length: VISITORS_PORTS_TRIED }, (_, index) => visitors! + index);
+	const free = await firstFreePort(candidates.filter((candidate) => candidate !== port && candidate !== http));
+	if (free === undefined) process.stderr.write(`port ${visitors} is in use, so browsers cannot join: give another with --visitors\n`);
+	return free ?? null;
+}
+
+/** How students join. It follows the address of this machine, which changes when a laptop joins the room's Wi-Fi. */
+class Invitation {
+	onChange: () => void = () => {};
+	readonly #config: ClassConfig;
+	#host: string;
+
+	constructor(config: ClassConfig) {
+		this.#config = config;
+		this.#host = reachableAddress(config["public-url"]);
+	}
+
+	get command(): string {
+		return `node bin/gimps-node.js class --join ${this.#host}:${this.#config.port}`;
+	}
+
+	/** Prints the invitation now, and again whenever the address changes. */
+	announce(): void {
+		this.#print();
+		setInterval(() => {
+			const host = reachableAddress(this.#config["public-url"]);
+			if (host === this.#host) return;
+			this.#host = host;
+			process.stderr.write("the address of this machine has changed; ");
+			this.#print();
+			this.onChange();
+		}, ADDRESS_CHECK_INTERVAL_MS).unref();
+	}
+
+	#print(): void {
+		const { visitors, "public-url": publicUrl } = this.#config;
+		const browser = visitors === null ? [] : [`or, without installing anything, in a browser: ${reachableUrl(visitors, publicUrl)}`];
+		const ownNode = `To join with a node of their own, they add: -- ${EXAMPLE_COMMAND}`;
+		process.stderr.write(`${["students join with this command:", `  ${this.command}`, ...browser, ownNode].join("\n\n")}\n`);
+	}
 }

@@ -6,11 +6,12 @@ import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../http/serve.ts";
 import type { Host } from "../http/visitors.ts";
-import { Cluster, type ClusterOutput } from "../lab/cluster/cluster.ts";
+import { Cluster, type ClusterOutput, type Slot } from "../lab/cluster/cluster.ts";
 import type { Member } from "../lab/cluster/conditions.ts";
 import { type NodeEvents, type NodeProcess, startOwnNode } from "../lab/cluster/node-process.ts";
 import type { Classroom } from "../lab/programs/classroom.ts";
-import { asNodeProcess, Programs } from "../lab/programs/programs.ts";
+import { MAX_CLASS_LINE_BYTES } from "../lab/programs/messages.ts";
+import { asNodeProcess, PORT_OFFSET, Programs } from "../lab/programs/programs.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -23,8 +24,16 @@ import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts"
 
 /** The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do not take them. */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
-/** A line of a student's node has up to 64 KiB, and grows when it is quoted as JSON in a message to the class. */
-const MAX_STUDENT_LINE_BYTES = 262_144;
+
+/** What turns a cluster into a class. */
+interface ClassOptions {
+	/** The ids of all nodes that the class can have, in ascending order. */
+	readonly ids: readonly number[];
+	/** Lets students add their nodes. */
+	readonly open: (cluster: Cluster, programs: Programs) => Promise<Classroom>;
+	/** Called once all ports are open. */
+	readonly onReady: () => void;
+}
 
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	command: "cluster",
@@ -55,13 +64,13 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 
 /**
  * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to the nodes that run gimps-node. command: starts
- * a node of another program (a class passes builtInNodeCommand()); if it is empty, all nodes run gimps-node. openClass: lets students add their nodes.
+ * a node of another program (a class passes builtInNodeCommand()); if it is empty, all nodes run gimps-node.
  */
 export async function runCluster(
 	config: ClusterConfig,
 	nodeOptions: ReadonlyMap<string, string>,
 	command: readonly string[],
-	openClass?: (cluster: Cluster, programs: Programs) => Promise<Classroom>,
+	lesson?: ClassOptions,
 ): Promise<void> {
 	const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<void>();
 	/** Prints on stderr until step 2 has opened the output. */
@@ -78,17 +87,22 @@ export async function runCluster(
 		return asNodeProcess(member, program, programs.relay);
 	};
 	const cluster = new Cluster(config, {
-		firstHttpPort: await freeHttpPorts(config),
+		slots: await reserveSlots(lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index))),
 		start: startNode,
 		onNodeAdded: (node) => dashboard.nodes.add(node),
 		onAllDone: requestStop,
 	});
-	const classroom = programs === null ? undefined : await openClass?.(cluster, programs);
+	const classroom = programs === null ? undefined : await lesson?.open(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
 	const dashboard = await startDashboard(config, cluster);
-	const visitors = await openVisitors(config, cluster, dashboard.nodes, classroom);
+	const visitors = await openVisitors(config, cluster, dashboard.nodes, classroom, (text) => warn(text)).catch(async (error: unknown) => {
+		// An open server would keep the process alive.
+		await dashboard.close();
+		throw error;
+	});
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
+	lesson?.onReady();
 	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop });
 	warn = (text) => output.report(text, "warn");
 
@@ -96,7 +110,7 @@ export async function runCluster(
 	const close = async (lastSentence?: string): Promise<void> => {
 		output.onStopping();
 		const results = await classroom?.close().then(
-			() => `results in ${classroom.resultsFile}`,
+			() => `results in ${classroom.resultFiles.join(" and ")}`,
 			(error: Error) => `the results could not be written: ${error.message}`,
 		);
 		await Promise.all([dashboard.close(), visitors?.close(), cluster.close()]);
@@ -141,7 +155,7 @@ async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cl
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
 	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
-	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors)}\n`);
+	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report: (line) => void process.stderr.write(`${line}\n`),
@@ -160,6 +174,7 @@ function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashbo
 		cluster,
 		findsFile,
 		visitors: config.visitors,
+		visitorsUrl: config["public-url"],
 	};
 	return startClusterHttp(options)
 		.catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`))
@@ -169,32 +184,44 @@ function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashbo
 }
 
 /** With --visitors, serves the page on which browsers become nodes. Their connections are forwarded to the nodes of the cluster. */
-async function openVisitors(config: ClusterConfig, cluster: Cluster, nodes: WatchedNodes, classroom: Classroom | undefined) {
+async function openVisitors(
+	config: ClusterConfig,
+	cluster: Cluster,
+	nodes: WatchedNodes,
+	classroom: Classroom | undefined,
+	warn: (text: string) => void,
+) {
 	const { visitors: port, from, to } = config;
 	if (port === null) return undefined;
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
-	const attend =
-		classroom && acceptWebSockets({ lineLimitBytes: MAX_STUDENT_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
+	const attend = classroom && acceptWebSockets({ lineLimitBytes: MAX_CLASS_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
 	const runningNodes = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
 	};
 	return startVisitors({
 		port,
+		publicUrl: config["public-url"],
+		allowedHosts: config["http-allow"],
+		warn,
 		network: () => ({ nodes: runningNodes(), from, to, ttl: config["prime-ttl"], double_check: config["double-check"] }),
 		attend,
+		classNetwork: classroom && (() => classroom.network),
 		connect: (id, request, socket, head) => forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
 	}).catch(explainBusyPort("give visitors another one with --visitors"));
 }
 
-/** Reserves consecutive free ports for the HTTP servers of the nodes, and returns the first. Other clusters do not get them while this process runs. */
-async function freeHttpPorts(config: ClusterConfig): Promise<number> {
-	const ports = createPortAllocator(MAX_CLUSTER_NODES + 1, HTTP_PORTS);
-	for (;;) {
-		const first = await ports.row();
-		// The nodes' TCP ports are still free at this point, so a range that overlaps them has to be skipped.
-		if (first > clusterPort(config, MAX_CLUSTER_NODES - 1) || first + MAX_CLUSTER_NODES < config["base-port"]) return first;
+/** Reserves a port for the HTTP server of each node. Other clusters do not get these ports while this process runs. */
+async function reserveSlots(ids: readonly number[]): Promise<Slot[]> {
+	const allocator = createPortAllocator(MAX_CLUSTER_NODES + 1, HTTP_PORTS);
+	const ports: number[] = [];
+	while (ports.length < ids.length) {
+		const first = await allocator.row();
+		// The ports of the nodes and their programs are still free at this point, so a row that overlaps them has to be skipped.
+		if (first <= ids.at(-1)! + PORT_OFFSET && first + MAX_CLUSTER_NODES >= ids[0]!) continue;
+		ports.push(...Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => first + index));
 	}
+	return ids.map((port, index) => ({ port, http: ports[index]! }));
 }

@@ -80,10 +80,13 @@ export function isNpmStart(): boolean {
 	return process.env["npm_lifecycle_event"] === "start" && process.env["npm_package_name"] === "gimps-node";
 }
 
-/** Returns a handler for catch() that turns the error of a port in use into a message with this remedy, and rethrows other errors. */
+/** Returns a handler for catch() that turns the error of a busy or forbidden port into a message with this remedy, and rethrows other errors. */
 export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException & { readonly port?: number }) => never {
 	return (error) => {
-		throw error.code === "EADDRINUSE" ? new CommandError(`port ${error.port} is in use: ${remedy}`) : error;
+		if (error.code === "EADDRINUSE") throw new CommandError(`port ${error.port} is in use: ${remedy}`);
+		// Ports below 1024 need root on Linux, and Windows reserves some for Hyper-V.
+		const isForbidden = error.code === "EACCES" && error.syscall === "listen";
+		throw isForbidden ? new CommandError(`the system does not allow port ${error.port}: ${remedy}`) : error;
 	};
 }
 

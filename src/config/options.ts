@@ -30,6 +30,10 @@ const COMMON_OPTIONS = "nodes base-port port peers host advertise join name work
 
 const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`, read: parse.oneOf(LOG_FORMATS) };
 const visitors = { help: "port of a page that lets browsers on your network join as nodes; default: off", read: parse.port };
+const publicUrl = {
+	help: "URL at which browsers reach the page of --visitors, if it has a DNS name or a proxy; default: this machine's address",
+	read: parse.pageUrl,
+};
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
@@ -116,6 +120,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	...HTTP_ACCESS_OPTIONS,
 	"http-peers": { help: "HTTP addresses of other nodes to show on the page, separated by commas", fallback: "", read: parse.httpRoots },
 	visitors,
+	"public-url": publicUrl,
 	"log-format": logFormat,
 	...SHARED_OPTIONS,
 });
@@ -134,6 +139,7 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 	http: { help: "port of the dashboard; 0: any free port", fallback: "8080", read: parse.integer(0, 65_535) },
 	...HTTP_ACCESS_OPTIONS,
 	visitors,
+	"public-url": publicUrl,
 	"log-format": logFormat,
 	...SHARED_OPTIONS,
 });
@@ -175,6 +181,8 @@ export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void 
 function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 	if (config.visitors !== null && config["network-key"] !== null)
 		throw new UsageError("--visitors cannot be given with --network-key: a browser cannot have the key");
+	if (config.visitors === null && config["public-url"] !== null)
+		throw new UsageError("--public-url works only with --visitors: give that as well");
 	if (config["stale-after"] <= config["ping-every"])
 		throw new UsageError("--stale-after must be longer than --ping-every, or peers are evicted although they answer");
 	checkRange(config);

@@ -118,6 +118,13 @@ export function httpRoot(text: string): string {
 	throw new Error(`must be ${suggestion ?? "PORT, HOST:PORT or http://HOST:PORT"}`);
 }
 
+/** Parses the URL of a page. Returns it with a slash at the end, so that the page's relative links work. */
+export function pageUrl(text: string): string {
+	const url = URL.parse(text);
+	if (url === null || !/^https?:$/.test(url.protocol)) throw new Error("must be a URL such as http://NAME:8090 or https://NAME");
+	return `${url.origin}${url.pathname.replace(/\/*$/, "/")}`;
+}
+
 export function httpRoots(text: string): string[] {
 	return list(text).map(httpRoot);
 }

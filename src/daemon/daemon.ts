@@ -84,7 +84,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		await stop();
 		throw error;
 	});
-	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors);
+	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
 	recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 	if (!isLoopback(address.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });

@@ -1,8 +1,8 @@
 // Opens the HTTP servers of a daemon: its own page and API (--http), and the page for visitors, whose browsers become peers of this node over WebSockets
 // (--visitors). The modules for them are imported only if the option is given, because loading them delays the start.
 import { join } from "node:path";
-import { isLoopback, parseHost } from "../common/address.ts";
 import type { NodeConfig } from "../config/options.ts";
+import { clientAddress } from "../http/client-address.ts";
 import type { NodeControl, NodeView } from "../http/contract.ts";
 import type { HttpServer, ServerOptions } from "../http/http.ts";
 import type { Dashboard } from "../http/serve.ts";
@@ -37,6 +37,7 @@ export class HttpServers {
 				allowedHosts: config["http-allow"],
 				peerUrls: config["http-peers"],
 				findsFile: join(nodeFolder(config), "finds.jsonl"),
+				visitorsUrl: config["public-url"],
 				onRefused: () => increment(recorder.messageLog.counts.connections_refused, "too many HTTP connections"),
 				// A private network has no visitors, because a browser does not have the network key.
 				...(config["network-key"] === null && { visitors: config.visitors, upgrade: acceptClusterVisitors(transport) }),
@@ -47,8 +48,11 @@ export class HttpServers {
 			const { from, to, "prime-ttl": ttl, "double-check": double_check } = config;
 			const server = await startVisitors({
 				port: config.visitors,
+				publicUrl: config["public-url"],
+				allowedHosts: config["http-allow"],
+				warn: (hint) => recorder.write("proxy-misconfigured", { hint }),
 				network: () => ({ nodes: [self], from, to, ttl, double_check }),
-				connect: (_id, request, socket, head) => upgrade(request, socket, head),
+				connect: (_id, ...connection) => upgrade(...connection),
 			});
 			this.#visitorServer = server;
 			if (this.#dashboard !== undefined) this.#dashboard.visitors = server.list;
@@ -64,13 +68,10 @@ export class HttpServers {
 /** A cluster has one page for visitors. It forwards each visitor's WebSocket to /connect of a node, with the browser's address in x-forwarded-for. */
 function acceptClusterVisitors(transport: Transport): ServerOptions["upgrade"] {
 	let loading: Promise<Upgrade> | undefined;
-	return ({ path, headers }, request, socket, head) => {
+	return ({ path }, request, socket, head) => {
 		if (path.join("/") !== "connect") return void socket.destroy();
-		// The header is believed only if the request comes from this machine.
-		const isLocal = isLoopback(parseHost(request.socket.remoteAddress ?? "") ?? "");
-		const browserAddress = isLocal ? headers["x-forwarded-for"]?.toString() : undefined;
 		loading ??= loadWebSockets(transport);
-		void loading.then((upgrade) => upgrade(request, socket, head, browserAddress));
+		void loading.then((upgrade) => upgrade(request, socket, head, clientAddress(request)));
 	};
 }
 

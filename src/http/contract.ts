@@ -311,6 +311,8 @@ export interface Student {
 	readonly since: number;
 	/** The first rule that the node breaks; "" if it breaks none, or was not judged yet. */
 	readonly next: string;
+	/** For a student in a browser: whether each rule on the student's page holds. Empty for a program. */
+	readonly rules: readonly boolean[];
 	/** How the program ended, with the last lines that it wrote to stderr; "" while it runs. */
 	readonly last_words: string;
 }

@@ -48,6 +48,12 @@ export interface ServerOptions {
 	readonly port: number;
 	/** Further host names that this server answers to, without ports. */
 	readonly allowedHosts?: readonly string[];
+	/** Only for the page for visitors: the value of --public-url. Requests for it are accepted, even if a proxy has replaced their Host header. */
+	readonly publicUrl?: string | null;
+	/** Replaces MAX_CONNECTIONS. */
+	readonly maxConnections?: number;
+	/** Called with the reason for each WebSocket that is refused. A browser does not show that to its user. */
+	readonly onUpgradeRefused?: (reason: string) => void;
 	/** Called for each connection that is refused because there are too many. */
 	readonly onRefused?: () => void;
 	/** Takes over a request for a WebSocket from a page of this server. Without it such requests are refused. */
@@ -88,13 +94,15 @@ export async function listen(options: ServerOptions, answer: (request: HttpReque
 		socket.on("error", () => {});
 		const request = parseRequest(incoming);
 		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
-		if (upgrade === undefined || refusal({ ...request, method: "POST" }, options) !== null) return refuseUpgrade(socket, "403 Forbidden");
+		const reason = refusal({ ...request, method: "POST" }, options);
+		if (reason !== null) options.onUpgradeRefused?.(reason);
+		if (upgrade === undefined || reason !== null) return refuseUpgrade(socket, "403 Forbidden");
 		// WebSockets must not use up the connection limit, or they would lock out other clients. `upgrade` limits their number.
 		server.maxConnections++;
 		socket.once("close", () => server.maxConnections--);
 		upgrade(request, incoming, socket, head);
 	});
-	server.maxConnections = MAX_CONNECTIONS;
+	server.maxConnections = options.maxConnections ?? MAX_CONNECTIONS;
 	server.timeout = IDLE_TIMEOUT_MS;
 	server.on("drop", () => options.onRefused?.());
 	server.listen(options.port, host);
@@ -134,13 +142,16 @@ function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): 
 export function refusal({ method, headers }: Pick<HttpRequest, "method" | "headers">, options: Omit<ServerOptions, "port">): string | null {
 	const { host, origin, "sec-fetch-site": site } = headers;
 	const name = hostName(host);
-	if (name === null || !isAllowedHost(name, options)) {
-		const remedy = name === null || isLoopback(options.host) ? "" : `; give its address, or start it with --http-allow ${name}`;
+	const publicUrl = URL.parse(options.publicUrl ?? "");
+	if (name === null || (name !== publicUrl?.hostname && !isAllowedHost(name, options))) {
+		const option = options.publicUrl === undefined ? `--http-allow ${name}` : "--public-url and the URL of this page";
+		const remedy = name === null || isLoopback(options.host) ? "" : `; give its address, or start it with ${option}`;
 		return `refused: this server does not answer to the host ${JSON.stringify(host ?? "")}${remedy}`;
 	}
 	if (method === "GET" || method === "HEAD") return null;
 	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin ?? "")?.[1]?.toLowerCase();
-	if (origin !== undefined && originHost !== host?.toLowerCase()) return "refused: a page from another origin may not change this node";
+	if (origin !== undefined && originHost !== host?.toLowerCase() && origin !== publicUrl?.origin)
+		return "refused: a page from another origin may not change this node";
 	if (site !== undefined && site !== "same-origin" && site !== "none") return "refused: a page from another site may not change this node";
 	return null;
 }

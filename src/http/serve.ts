@@ -34,6 +34,8 @@ interface HttpOptions extends ServerOptions {
 	readonly cluster?: ClusterControl;
 	/** The port of the page for visitors, or null if that page is turned off. Without this option there is no route /visitors. */
 	readonly visitors?: number | null;
+	/** The value of --public-url. */
+	readonly visitorsUrl?: string | null;
 }
 
 interface NodeHttpOptions extends HttpOptions {
@@ -114,7 +116,7 @@ export class Dashboard {
 			}
 			case "visitors":
 				if (visitors === undefined) return null;
-				return json({ url: visitors && reachableUrl(visitors), visitors: this.visitors() }, 200, NO_STORE);
+				return json({ url: visitors && reachableUrl(visitors, this.#options.visitorsUrl), visitors: this.visitors() }, 200, NO_STORE);
 			default:
 				return readPageFile(path.join("/"), /\bgzip\b/.test(String(request.headers["accept-encoding"])));
 		}

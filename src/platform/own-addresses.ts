@@ -1,24 +1,50 @@
-// Finds the addresses at which other machines can reach this one, for the URLs and commands that we print for users to pass on.
-import { networkInterfaces } from "node:os";
-import { attempt } from "../common/attempt.ts";
+// Finds the addresses at which other machines can reach this one, for the URLs and commands that we
+// print for users to pass on. Nothing is cached, so the answers follow a laptop to another network.
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { LOOPBACK } from "../common/address.ts";
+import { attempt } from "../common/attempt.ts";
+import { type DefaultRoute, readDefaultRoutes } from "./default-routes.ts";
 
-/** The names that Docker gives to interfaces that lead only to this machine's own containers. */
-const CONTAINER_INTERFACE = /^(docker|br-|veth)/;
+/** Adapters that lead only to this machine's own containers and virtual machines. */
+const VIRTUAL_ADAPTER = /^(docker|br-|veth|virbr|vboxnet|vmnet|lx[cd]br|cni|podman|bridge\d{3})|virtualbox|vmware/i;
+const VPN_ADAPTER = /^(u?tun|tap|wg|ppp|ipsec|zt|cscotun|gpd)\d*|vpn|tailscale|wireguard|nordlynx/i;
+/** What the system reports for a tunnel, which has no hardware address. */
+const NO_MAC = "00:00:00:00:00:00";
+
+type Interfaces = Readonly<Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>>;
 
 /** IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none. */
 export function ownAddresses(): string[] {
-	const interfaces = Object.entries(attempt(networkInterfaces, {}));
-	const containersLast = interfaces.toSorted(([a], [b]) => Number(CONTAINER_INTERFACE.test(a)) - Number(CONTAINER_INTERFACE.test(b)));
-	const all = containersLast.flatMap(([, addresses = []]) => addresses);
-	return all.filter(({ family, internal }) => family === "IPv4" && !internal).map(({ address }) => address);
+	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
 
-/** The address to give to people in the same network. Without a network it is the loopback address. */
-export function reachableAddress(): string {
-	return ownAddresses()[0] ?? LOOPBACK;
+/**
+ * Puts the address of the default route first. The exception is a VPN: it often takes that route,
+ * but people in the same room can reach only the Wi-Fi or cable underneath it.
+ */
+export function rankAddresses(interfaces: Interfaces, readRoutes: () => readonly DefaultRoute[]): string[] {
+	const candidates = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
+		addresses.filter(({ family, internal }) => family === "IPv4" && !internal).map(({ address, mac }) => ({ name, address, mac })),
+	);
+	const routes = candidates.length > 1 ? readRoutes() : [];
+	const ranked = candidates.map(({ name, address, mac }) => {
+		const route = routes.findIndex(({ adapter }) => adapter === name || adapter === address);
+		const isVpn = VPN_ADAPTER.test(name) || mac === NO_MAC;
+		// An adapter gives itself a link-local address if no DHCP server answers.
+		const isUseless = address.startsWith("169.254.") || (route < 0 && VIRTUAL_ADAPTER.test(name));
+		return { address, kind: isUseless ? 2 : Number(isVpn), route: route < 0 ? routes.length : route };
+	});
+	return ranked.toSorted((a, b) => a.kind - b.kind || a.route - b.route).map(({ address }) => address);
 }
 
-export function reachableUrl(port: number): string {
-	return `http://${reachableAddress()}:${port}/`;
+/**
+ * The host to give to other people: that of --public-url, or else this machine's address in its
+ * network. Without a network it is the loopback address.
+ */
+export function reachableAddress(publicUrl: string | null = null): string {
+	return publicUrl === null ? (ownAddresses()[0] ?? LOOPBACK) : new URL(publicUrl).hostname;
+}
+
+export function reachableUrl(port: number, publicUrl: string | null = null): string {
+	return publicUrl ?? `http://${reachableAddress()}:${port}/`;
 }

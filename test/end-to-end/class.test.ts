@@ -50,7 +50,17 @@ test.skipIf(skipReason !== undefined)(
 		const line = await until("the line is printed", () => /^ {2}node bin\/gimps-node\.js (class --join \S+)$/m.exec(teacher.stderr)?.[1]);
 		expect(line).toBe("class --join 10.77.0.1:7200");
 		const enter = (host: string): DaemonProcess =>
-			on(host, [...line.split(" "), "--name", host === "clara" ? "ben" : host, "--wait", WAIT_SECONDS, "--", ...PROGRAM.split(" ")]);
+			on(host, [
+				...line.split(" "),
+				"--name",
+				host === "clara" ? "ben" : host,
+				"--wait",
+				WAIT_SECONDS,
+				"--data-dir",
+				join(folder, host),
+				"--",
+				...PROGRAM.split(" "),
+			]);
 		const students = STUDENTS.map(enter);
 		const client = new HttpClient(lab.on("teacher"));
 		const ask = <T>(path: string): Promise<T> => client.json<T>(`http://127.0.0.1:8080/${path}`);

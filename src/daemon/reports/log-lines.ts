@@ -116,6 +116,7 @@ export const LOG_LINES = {
 		"outsider-refused": { text: "not of this network", isRateLimited: true, sentence: "refused {host} of another network: {reason}" },
 		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
+		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },
 		"table-missed": { text: "table unreachable", sentence: "finds no other nodes, because no DHT bootstrap node answers" },
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
 		"own-id-met": { isRateLimited: true, sentence: "found its own id at {address}: itself, or a node that needs another --id" },

@@ -6,7 +6,7 @@ import { devNull } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError } from "../../cli/shutdown.ts";
-import { MAX_CLUSTER_NODES, type ClusterConfig, clusterPort } from "../../config/options.ts";
+import type { ClusterConfig } from "../../config/options.ts";
 import type { Tone } from "../../daemon/reports/log-lines.ts";
 import type { ClusterControl } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
@@ -24,9 +24,11 @@ const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
 const STOP_TIMEOUT_MS = 8_000;
 
+export type Slot = Pick<Member, "port" | "http">;
+
 interface ClusterDependencies {
-	/** The first of MAX_CLUSTER_NODES consecutive ports for the HTTP servers of the nodes. */
-	readonly firstHttpPort: number;
+	/** The ports for each node that the cluster can have, in order. */
+	readonly slots: readonly Slot[];
 	readonly start: (member: Member, events: NodeEvents) => NodeProcess;
 	/** Called for each node that is added while the cluster runs. */
 	readonly onNodeAdded: (node: NodeAddress) => void;
@@ -68,8 +70,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const { nodes, listeners, ours } = this.#config;
 		const index = this.members.length;
 		const member: Member = {
-			port: clusterPort(this.#config, index),
-			http: this.#dependencies.firstHttpPort + index,
+			...this.#dependencies.slots[index]!,
 			peers,
 			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last N initial nodes. Nodes added later are listeners.
 			isListener: index >= nodes - listeners,
@@ -210,8 +211,9 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 
 	/** Adds a node without starting it. Returns its port, or null if the cluster is full or the next port belongs to the dashboard. */
 	addStopped(): number | null {
-		const port = clusterPort(this.#config, this.members.length);
-		if (this.members.length === MAX_CLUSTER_NODES || port === this.#config.http) return null;
+		const port = this.#dependencies.slots[this.members.length]?.port;
+		// In a class nothing has to listen on the port that is a node's id.
+		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());
 		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
 		if (this.#isRunning) this.#dependencies.onNodeAdded(addressOf(member));

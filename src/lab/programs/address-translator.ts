@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { Rate } from "../../common/token-bucket.ts";
-import { readLines } from "./lines.ts";
+import { MAX_LINE_BYTES, readLines } from "./lines.ts";
 import type { LinkEnds, LinkEvent } from "./messages.ts";
 
 /** The links that node N dials are numbered from N times this, so link numbers are unique across machines. */
@@ -124,7 +124,7 @@ export class AddressTranslator {
 			const { ends } = connection;
 			if (ends !== null) this.#options.sendToRelay({ type: "says", ...ends, text: this.#portsToIds(ends.from, line) });
 		};
-		readLines(connection.socket, onLine, {
+		readLines(connection.socket, MAX_LINE_BYTES, onLine, {
 			rate: PROGRAM_RATE,
 			// A node that merely answers a flood must not count as flooding.
 			isExempt: () => {

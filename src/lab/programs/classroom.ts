@@ -3,62 +3,41 @@
 // A student normally keeps the same node id after a disconnection or a restart of either side, and can send messages only on the links of that node.
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { join } from "node:path";
 import type { Duplex } from "node:stream";
-import { attempt } from "../../common/attempt.ts";
 import { printableName } from "../../common/printable-name.ts";
-import type { Rate } from "../../common/token-bucket.ts";
 import type { Lesson, Student as ShownStudent } from "../../http/contract.ts";
-import { type Find, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
-import { fieldsOf, listOf, numberOf, parseLike, textOf } from "../../http/schema.ts";
+import type { Find } from "../../http/finds.ts";
+import { listOf, numberOf, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
-import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
-import { readLines, sendMessage } from "./lines.ts";
-import type { TeacherMessage, StudentMessage, JoinRequest, LinkEvent } from "./messages.ts";
+import { ClassFiles, newRecord, type StudentRecord } from "./class-files.ts";
+import { MAX_LINE_BYTES } from "./lines.ts";
+import type { ClassNetwork, JoinRequest, LinkEvent, StudentMessage } from "./messages.ts";
+import { FIRST_EXPONENT } from "./observed-node.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
+import { StudentConnection } from "./student-connection.ts";
 
-/** A silent connection is closed after this time. Students send a heartbeat every 5 s. */
-const IDLE_TIMEOUT_MS = 20_000;
-/** Limits the connections that have not asked to join yet. Far below the usual limit of 1,024 open files. */
-const MAX_PENDING_CONNECTIONS = 128;
+/** Limits the connections that have not asked to join yet. A whole class connects at once after the teacher's program has restarted. */
+const MAX_PENDING_CONNECTIONS = 256;
 const MAX_NAME_CHARACTERS = 24;
+const MAX_KEY_CHARACTERS = 64;
 const MAX_JUDGE_LEVEL = 11;
-/** Enough for a program with ten links, each with a hundred messages a second. */
-const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
+const MAX_RULES = 16;
+/** The longest line of a program. It may have grown a little when its ports were replaced by node ids. */
+const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
+/** Changes within this time are reported together. */
+const CHANGE_DELAY_MS = 100;
 const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSuccess: true, stderrTail: "", hasLeftClass: true };
-
-/** What class.json stores about a student. When the file is read, these values replace missing or invalid ones. */
-const DEFAULT_RECORD = {
-	id: 0,
-	name: "",
-	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
-	key: "",
-	/** The judge's latest result: the highest level that the node passes, and the first rule that it breaks. */
-	level: 0,
-	next: "",
-	/** When each level was first passed, in Unix seconds, beginning with level 1. The 0 only gives parseLike() the type of the elements. */
-	passed: [0],
-	/** How the student's program exited, with its last output; "" if it has not. */
-	ended: "",
-};
 
 /** One node of a student. A student who runs several programs has one of these for each. */
 interface Student {
-	readonly record: typeof DEFAULT_RECORD;
+	readonly record: StudentRecord;
 	/** The latest connection, open or closed; null if the student has not connected since this process started. */
-	connection: Connection | null;
+	connection: StudentConnection | null;
 	/** The status that the page shows, and when it began, in Unix seconds. */
 	condition: ShownStudent["condition"];
 	since: number;
-}
-
-interface Connection {
-	readonly socket: Duplex;
-	readonly closed: Promise<unknown>;
-	/** Resolves with true when the student's node accepts connections, or with false if the student disconnects before that. */
-	readonly listening: PromiseWithResolvers<boolean>;
 }
 
 interface ClassroomOptions {
@@ -70,36 +49,34 @@ interface ClassroomOptions {
 	readonly addNode: () => number | null;
 	/** Asks the cluster to start this node. The cluster then calls Classroom.start(). */
 	readonly startNode: (id: number) => void;
-	/** Called when a student's status changes, and for each result of the judge. */
+	/** Called soon after a student's status or result has changed. */
 	readonly onChange: () => void;
 }
 
 export class Classroom {
-	readonly resultsFile: string;
-	readonly #recordsFile: string;
 	readonly #options: ClassroomOptions;
+	readonly #files: ClassFiles;
 	readonly #students: Student[] = [];
 	readonly #server = createServer((socket) => this.accept(socket)).unref();
-	readonly #pending = new PendingConnections<Duplex>(MAX_PENDING_CONNECTIONS, Math.random);
+	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
 	/** Joins wait until the cluster has started. They run one at a time, or two programs of one student could get the same id. */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
-	/** Saves run one at a time, since they use the same temporary files. */
-	#saveQueue: Promise<void> = Promise.resolve();
+	#changeTimer: NodeJS.Timeout | undefined;
 
 	constructor(options: ClassroomOptions) {
 		this.#options = options;
-		this.#recordsFile = join(options.folder, "class.json");
-		this.resultsFile = join(options.folder, "results.csv");
+		this.#files = new ClassFiles(options.folder, () => ({ records: this.#students.map(({ record }) => record), finds: this.#finds() }));
+	}
+
+	get resultFiles(): readonly string[] {
+		return this.#files.resultFiles;
 	}
 
 	/** Loads the students of an earlier run in the same folder. Returns their node ids. */
 	async restore(): Promise<number[]> {
-		const text = (await readIfPresent(this.#recordsFile))?.toString() ?? "";
-		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
-		for (const record of listOf(students).map((raw) => parseLike(DEFAULT_RECORD, raw))) if (record.id > 0) this.#addStudent(record);
-		return this.#students.map(({ record }) => record.id);
+		return (await this.#files.load()).map((record) => this.#addStudent(record).record.id);
 	}
 
 	#addStudent(record: Student["record"]): Student {
@@ -124,63 +101,69 @@ export class Classroom {
 	accept(socket: Duplex): void {
 		let hasAskedToJoin = false;
 		let student: Student | null = null;
-		const idleTimer = setTimeout(() => socket.destroy(), IDLE_TIMEOUT_MS).unref();
-		socket.on("error", () => {}).on("data", () => idleTimer.refresh());
-		// A whole class may share one IP address, so all connections count as one host (""). If too many are pending, the oldest is closed.
-		this.#pending.enter(socket, "")?.destroy();
-		const closed = new Promise((resolve) => socket.once("close", resolve));
-		socket.once("close", () => {
-			this.#pending.leave(socket);
-			clearTimeout(idleTimer);
+		const connection: StudentConnection = new StudentConnection(socket, {
+			onMessage: (message) => {
+				if (student !== null && message !== null) return this.#handleMessage(student, message);
+				if (hasAskedToJoin) return;
+				if (message?.type !== "joins") return connection.close();
+				hasAskedToJoin = true;
+				this.#pending.leave(connection);
+				void this.#queueJoin(connection, message).then((joined) => (student = joined));
+			},
+			onFlood: () => student !== null && this.#setCondition(student, "flooding"),
 		});
-		const onLine = (line: string): void => {
-			const message = attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null);
-			if (student !== null && message !== null) return this.#handleMessage(student, message);
-			if (hasAskedToJoin) return;
-			if (message?.type !== "joins") return void socket.destroy();
-			hasAskedToJoin = true;
-			this.#pending.leave(socket);
-			const connection = { socket, closed, listening: Promise.withResolvers<boolean>() };
-			this.#joinQueue = this.#joinQueue.then(() => this.#join(connection, message)).then((joined) => void (student = joined));
-		};
-		readLines(socket, onLine, { rate: STUDENT_RATE, onExceeded: () => student !== null && this.#setCondition(student, "flooding") });
+		// A whole class may share one IP address, so all connections count as one host (""). If too many are pending, the oldest is closed.
+		this.#pending.enter(connection, "")?.close();
+		void connection.closed.then(() => this.#pending.leave(connection));
 	}
 
-	/** Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves with null if the cluster is full. */
-	async #join(connection: Connection, request: Partial<JoinRequest>): Promise<Student | null> {
+	async #queueJoin(connection: StudentConnection, request: Partial<JoinRequest>): Promise<Student | null> {
+		connection.setVersion(numberOf(request.version) ?? 1);
+		const identity = identityOf(request);
+		// After a change of network the student's old connection still looks open, as that of a second program would.
+		await Promise.all(this.#studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []));
+		const joined = this.#joinQueue.then(() => this.#join(connection, identity));
+		this.#joinQueue = joined;
+		return joined;
+	}
+
+	/** Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves with null if that fails. */
+	async #join(connection: StudentConnection, identity: Identity): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
-		const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
-		const key = typeof request.key === "string" ? request.key.slice(0, 64) : name;
-		const returning = this.#findReturning(key, request.id);
+		if (!connection.isOpen) return null;
+		const returning = this.#findReturning(identity);
 		await closePreviousConnection(returning);
 		// The previous node no longer exists if the class was restarted with other ports.
 		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
 		if (id === null) {
-			sendMessage(connection.socket, { type: "refused", reason: "the class has no room for another node" });
-			connection.socket.end();
+			connection.refuse("the class has no room for another node");
 			return null;
 		}
-		const student = returning ?? this.#addStudent({ ...DEFAULT_RECORD, name: this.#uniqueName(name), key, passed: [] });
-		student.record.id = id;
-		student.record.ended = "";
+		const student = returning ?? this.#addStudent(newRecord(this.#uniqueName(identity.name)));
+		Object.assign(student.record, { id, key: identity.key, ended: "" });
 		student.connection = connection;
 		this.#setCondition(student, "starting");
-		void connection.closed.then(() => this.#onDisconnected(student, connection));
+		void connection.closed.then(
+			() => student.connection === connection && student.condition !== "ended" && this.#setCondition(student, "away"),
+		);
 		startNode(id);
-		void this.#queueSave();
+		this.#files.saveSoon();
 		return student;
 	}
 
-	/** Among the nodes that were created for this key, returns the one that the program asks for, or else one that no other program is using. */
-	#findReturning(key: string, requestedId: number | undefined): Student | undefined {
-		const candidates = this.#students.filter(({ record }) => record.key === key);
-		const disconnected = candidates.find(({ connection }) => connection === null || connection.socket.destroyed);
-		return candidates.find(({ record }) => record.id === requestedId) ?? disconnected;
+	#studentsWith({ key, formerKeys }: Identity): Student[] {
+		const known = this.#students.filter(({ record }) => record.key === key);
+		return known.length > 0 ? known : this.#students.filter(({ record }) => formerKeys.includes(record.key));
 	}
 
-	#onDisconnected(student: Student, connection: Connection): void {
-		connection.listening.resolve(false);
-		if (student.connection === connection && student.condition !== "ended") this.#setCondition(student, "away");
+	/** Among the student's nodes, returns the one that the program asks for, or else one that no other program is using. */
+	#findReturning(identity: Identity): Student | undefined {
+		const { key, formerKeys, requestedId } = identity;
+		const requested = this.#students.find(({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key));
+		// A connection that answers heartbeats has just proved to be alive. Of any other, that is unknown.
+		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
+		if (requested !== undefined && !isInUse) return requested;
+		return this.#studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
 	}
 
 	/** Two students called ben are shown as "ben" and "ben 2". */
@@ -196,12 +179,12 @@ export class Classroom {
 		if (student === undefined) return null;
 		const { relay, nodes } = this.#options;
 		const { connection } = student;
-		const node = relay.join(id, student.record.name, (event) => sendTo(student, event), onHeld);
-		sendTo(student, { type: "welcome", id, caller: relay.injectorId, peers, others: nodes().filter((other) => other !== id) });
-		for (const other of this.#students) if (other !== student) sendTo(other, { type: "meet", id });
+		const node = relay.join(id, student.record.name, (event) => connection?.send(event), onHeld);
+		connection?.send({ type: "welcome", id, caller: relay.injectorId, peers, others: nodes().filter((other) => other !== id) });
+		for (const other of this.#students) if (other !== student) other.connection?.send({ type: "meet", id });
 		const kill = (): boolean => {
-			const wasOpen = connection?.socket.destroyed === false;
-			connection?.socket.destroy();
+			const wasOpen = connection?.isOpen === true;
+			connection?.close();
 			return wasOpen;
 		};
 		// The node lasts as long as the connection. Without one it ends immediately, since only the student can start the program.
@@ -219,15 +202,22 @@ export class Classroom {
 			record.ended = "";
 			this.#setCondition(student, message.isJudged === true ? "judging" : "listening");
 		} else if (message.type === "passes") {
-			record.level = Math.min(numberOf(message.level) ?? 0, MAX_JUDGE_LEVEL);
-			record.next = textOf(message.next, 200);
+			const next = textOf(message.next, 200);
+			// The page shows for how long a student has been working on the same rule.
+			if (next !== record.next) student.since = Date.now() / 1_000;
+			record.level = Math.max(0, Math.min(Math.floor(numberOf(message.level) ?? 0), MAX_JUDGE_LEVEL));
+			record.next = next;
+			record.rules = listOf(message.rules)
+				.slice(0, MAX_RULES)
+				.map((holds) => holds === true);
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
-			void this.#queueSave();
+			this.#reportChange();
+			this.#files.saveSoon();
 		} else if (message.type === "ends") {
 			record.ended = textOf(message.words, 2_000);
 			this.#setCondition(student, "ended");
-			void this.#queueSave();
+			this.#files.saveSoon();
 		} else if (message.type === "floods") this.#setCondition(student, "flooding");
 		else if (isLinkEvent(message)) {
 			const isWithinLimit = this.#options.relay.handleEvent({ ...message, from: record.id });
@@ -236,68 +226,71 @@ export class Classroom {
 	}
 
 	#setCondition(student: Student, condition: Student["condition"]): void {
-		// A repeated "judged" is a change, because it comes with a new result.
-		if (student.condition === condition && condition !== "judged") return;
+		if (student.condition === condition) return;
 		student.condition = condition;
 		student.since = Date.now() / 1_000;
-		this.#options.onChange();
+		this.#reportChange();
+	}
+
+	#reportChange(): void {
+		if (this.#changeTimer !== undefined) return;
+		this.#changeTimer = setTimeout(() => {
+			this.#changeTimer = undefined;
+			this.#options.onChange();
+		}, CHANGE_DELAY_MS);
 	}
 
 	get students(): Lesson["students"] {
 		return this.#students.map(({ record, condition, since }) => {
-			const { id, name, level, next, ended } = record;
-			return { id, name, level, next, condition, since, last_words: ended };
+			const { id, name, level, next, rules, ended } = record;
+			return { id, name, level, next, rules, condition, since, last_words: ended };
 		});
+	}
+
+	get network(): ClassNetwork {
+		const { nodes, links } = this.#options.relay;
+		const primes = nodes.map(({ largest }) => largest).filter(({ exponent }) => exponent > FIRST_EXPONENT);
+		const [record] = primes.toSorted((a, b) => b.exponent - a.exponent);
+		const nameOf = (id: number): string => this.#students.find((student) => student.record.id === id)?.record.name ?? String(id);
+		return {
+			nodes: nodes.map(({ id, name, largest }) => ({ id, name, largest: largest.exponent })).toSorted((a, b) => a.id - b.id),
+			links,
+			record: record === undefined ? null : { exponent: record.exponent, finder: nameOf(record.finder) },
+		};
 	}
 
 	/** Disconnects all students, who then wait for the class to restart, and writes the results. */
 	async close(): Promise<void> {
 		this.#server.close();
-		for (const { connection } of this.#students) connection?.socket.destroy();
-		await this.#queueSave();
-	}
-
-	/** A failed save is harmless unless the caller awaits it: a folder that cannot be written to must not end the class. */
-	#queueSave(): Promise<void> {
-		const saved = this.#saveQueue.then(() => this.#save());
-		this.#saveQueue = saved.catch(() => {});
-		return saved;
-	}
-
-	/** Writes the students' records as JSON, and their results as a CSV table for the teacher. */
-	async #save(): Promise<void> {
-		const records = this.#students.map(({ record }) => record);
-		await writeAtomically(this.#recordsFile, [JSON.stringify({ students: records }, null, "\t")]);
-		const finds = this.#finds().filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
-		const rows = records.map(({ id, name, level, next, passed }) => {
-			const primes = finds.filter(({ finder }) => finder === id).map(({ exponent }) => `2^${exponent} - 1`);
-			return [name, id, level, passed.map((at) => new Date(at * 1_000).toISOString()).join(" "), next, primes.join(", ")];
-		});
-		const table = [["name", "node", "level passed", "levels passed at", "next rule", "primes found"], ...rows];
-		await writeAtomically(this.resultsFile, [table.map((row) => `${row.map(escapeCsv).join(",")}\r\n`).join("")]);
+		for (const { connection } of this.#students) connection?.close();
+		await this.#files.save();
 	}
 }
 
-/** If a student's machine lost its network, the old connection may still look open here. The node that used it must end before it can start again. */
+/** The valid parts of a request to join. */
+type Identity = ReturnType<typeof identityOf>;
+
+function identityOf(request: Partial<JoinRequest>) {
+	const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
+	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
+	// The first release knew a student's program by its name alone.
+	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
+	return { name, key, formerKeys, requestedId: request.id };
+}
+
+/** The node that used the previous connection must end before it can start again. */
 async function closePreviousConnection(student: Student | undefined): Promise<void> {
-	student?.connection?.socket.destroy();
+	student?.connection?.close();
 	await student?.connection?.closed;
 	// Gives the cluster one turn of the event loop to notice that the node has ended.
 	await new Promise(setImmediate);
 }
 
-function sendTo({ connection }: Student, message: TeacherMessage): void {
-	if (connection !== null) sendMessage(connection.socket, message);
-}
-
 function isLinkEvent(message: Partial<StudentMessage>): message is LinkEvent {
 	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
-	const isTextValid = message.type !== "says" || (typeof message.text === "string" && !message.text.includes("\n"));
-	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && isTextValid;
+	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && (message.type !== "says" || isLine(message.text));
 }
 
-/** Also puts an apostrophe before a leading "=", "+", "-" or "@", so that a spreadsheet does not run a student's name as a formula. */
-function escapeCsv(value: string | number): string {
-	const text = String(value).replace(/^[=+\-@]/, "'$&");
-	return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+function isLine(text: unknown): boolean {
+	return typeof text === "string" && !text.includes("\n") && Buffer.byteLength(text) <= MAX_TEXT_BYTES;
 }

@@ -5,7 +5,7 @@ import { LineSplitter } from "../../net/line-splitter.ts";
 import type { TeacherMessage, StudentMessage } from "./messages.ts";
 
 /** The same limit as in the protocol between nodes. */
-const MAX_LINE_BYTES = 65_536;
+export const MAX_LINE_BYTES = 65_536;
 /** How long reading pauses when a sender exceeds its rate. */
 const THROTTLE_PAUSE_MS = 200;
 
@@ -24,8 +24,8 @@ export function sendMessage(socket: Duplex, message: TeacherMessage | StudentMes
  * Reads a connection line by line. Lines with invalid UTF-8 are dropped, and a line that is too long closes the connection. If the sender exceeds the
  * rate limit, its lines are delayed: reading pauses, and TCP's backpressure slows the sender down.
  */
-export function readLines(socket: Duplex, onLine: (line: string) => void, limit?: RateLimit): void {
-	const splitter = new LineSplitter(MAX_LINE_BYTES, { line: onLine, fault: (code) => code === "line-too-long" && socket.destroy() });
+export function readLines(socket: Duplex, maxLineBytes: number, onLine: (line: string) => void, limit?: RateLimit): void {
+	const splitter = new LineSplitter(maxLineBytes, { line: onLine, fault: (code) => code === "line-too-long" && socket.destroy() });
 	const bucket = limit && new TokenBucket(Date.now(), limit.rate);
 	const deliverLines = (): void => {
 		// Each take() passes at most one line to onLine.

@@ -1,6 +1,14 @@
 // The control messages of a network of users' programs. All traffic between the programs passes through a relay (relay.ts) as LinkEvents. In a class the
 // relay runs on the teacher's machine, and each student exchanges these messages with it as newline-delimited JSON.
 
+export const CLASS_VERSION = 2;
+/** Both ends show this often that they are alive: the teacher with the message "heartbeat", the student with an empty line. */
+export const HEARTBEAT_INTERVAL_MS = 5_000;
+/** A student who receives nothing for this long takes the connection for dead, and opens a new one. */
+export const TEACHER_SILENCE_MS = 3 * HEARTBEAT_INTERVAL_MS;
+/** A program's line has up to 64 KiB. Quoting it as JSON turns a byte into as many as six. */
+export const MAX_CLASS_LINE_BYTES = 512 * 1024;
+
 /** Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it ("hangs up"). */
 export type LinkEvent = LinkEnds &
 	({ readonly type: "dials" } | { readonly type: "hangs up" } | { readonly type: "says"; readonly text: string });
@@ -8,8 +16,19 @@ export type LinkEvent = LinkEnds &
 /** `link` is a unique number that the dialling side chooses; `from` and `to` are node ids. */
 export type LinkEnds = Readonly<Record<"link" | "from" | "to", number>>;
 
-/** A student's first message. `key` identifies a returning student. `id` is the node id that this program had before it was disconnected. */
-export type JoinRequest = { readonly type: "joins"; readonly name: string; readonly key?: string; readonly id?: number };
+/** A student's first message. */
+export interface JoinRequest {
+	readonly type: "joins";
+	readonly name: string;
+	/** Identifies a returning student; the default is the name. */
+	readonly key?: string;
+	/** The key that an earlier release would have sent. */
+	readonly formerKey?: string;
+	/** The node id that this program had before it was disconnected. */
+	readonly id?: number;
+	/** The default is 1. From version 2 on, a student answers heartbeats and reads lines of up to MAX_CLASS_LINE_BYTES. */
+	readonly version?: number;
+}
 
 /** What a student sends to the teacher. */
 export type StudentMessage =
@@ -17,12 +36,21 @@ export type StudentMessage =
 	| JoinRequest
 	/** The student's node now accepts connections. `isJudged` is true if the judge, the course's conformance test, now starts to test it. */
 	| { readonly type: "listens"; readonly isJudged?: boolean }
-	/** The judge's result: the highest level that the node passes, and the first rule that it breaks ("" if none). */
-	| { readonly type: "passes"; readonly level: number; readonly next?: string }
+	| ({ readonly type: "passes" } & Progress)
 	/** The program sends too many messages, and is being slowed down. */
 	| { readonly type: "floods" }
 	/** The program has exited. `words` says how, followed by its last error output. */
 	| { readonly type: "ends"; readonly words: string };
+
+/** How far a student has got. */
+export interface Progress {
+	/** The highest level of the judge that the node passes. */
+	readonly level: number;
+	/** The first rule that it breaks; "" if none. */
+	readonly next?: string;
+	/** From a browser: whether each rule on the student's page holds. */
+	readonly rules?: readonly boolean[];
+}
 
 /** What the teacher sends to a student. */
 export type TeacherMessage =
@@ -30,6 +58,8 @@ export type TeacherMessage =
 	| Welcome
 	/** Another node has joined, and can now be dialled. */
 	| { readonly type: "meet"; readonly id: number }
+	/** The student answers it at once, with an empty line. Not sent to students of version 1. */
+	| { readonly type: "heartbeat" }
 	| { readonly type: "refused"; readonly reason: string };
 
 /** Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`. `others` lists all nodes that it can dial. */
@@ -40,4 +70,14 @@ export interface Welcome {
 	readonly caller: number;
 	readonly peers: readonly number[];
 	readonly others: readonly number[];
+}
+
+/** The network of a class, as students in a browser see it. */
+export interface ClassNetwork {
+	/** The nodes that are there now. `largest` is the exponent of the largest prime that has reached a node. */
+	readonly nodes: readonly { readonly id: number; readonly name: string; readonly largest: number }[];
+	/** Pairs of node ids. */
+	readonly links: readonly (readonly [number, number])[];
+	/** The largest prime that a node has announced; null before the first. */
+	readonly record: { readonly exponent: number; readonly finder: string } | null;
 }

@@ -14,7 +14,7 @@ export interface ParsedLine {
 }
 
 /** The exponent of the first Mersenne prime, which every node knows from the start. */
-const FIRST_EXPONENT = 2;
+export const FIRST_EXPONENT = 2;
 
 interface Dependencies {
 	readonly links: () => readonly LinkState[];
@@ -26,8 +26,8 @@ export class ObservedNode implements NodeView {
 	/** A sleeping node neither sends nor receives. */
 	isAwake = true;
 	readonly log = new MessageLog();
-	readonly #id: number;
-	readonly #name: string;
+	readonly id: number;
+	readonly name: string;
 	readonly #dependencies: Dependencies;
 	readonly #seen = new SeenMessages();
 	readonly #started = Date.now() / 1_000;
@@ -35,8 +35,8 @@ export class ObservedNode implements NodeView {
 	#lastMessageId = 0;
 
 	constructor(id: number, name: string, dependencies: Dependencies) {
-		this.#id = id;
-		this.#name = name;
+		this.id = id;
+		this.name = name;
 		this.#dependencies = dependencies;
 	}
 
@@ -55,7 +55,7 @@ export class ObservedNode implements NodeView {
 		}
 		const message = summaryOf(parsed);
 		const { msg_originator, msg_id } = message;
-		const isDuplicate = parsed.kind === "message" && (msg_originator === this.#id || !this.#seen.remember(msg_originator, msg_id));
+		const isDuplicate = parsed.kind === "message" && (msg_originator === this.id || !this.#seen.remember(msg_originator, msg_id));
 		this.#record({ ...message, timestamp, received: true, peer, ...(isDuplicate && { duplicate: true }) });
 	}
 
@@ -69,6 +69,12 @@ export class ObservedNode implements NodeView {
 		if (known?.finder !== finder) this.log.discovered({ exponent, finder, timestamp });
 	}
 
+	/** The largest prime that the node has sent or received. */
+	get largest(): { readonly exponent: number; readonly finder: number } {
+		const initial = { exponent: FIRST_EXPONENT, finder: this.id };
+		return this.log.acceptedPrimes.reduce((max, prime) => (prime.exponent > max.exponent ? prime : max), initial);
+	}
+
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
@@ -76,12 +82,11 @@ export class ObservedNode implements NodeView {
 		const peers = new Map<number, number>();
 		for (const { peer, heard } of acquaintances)
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);
-		const initial = { exponent: FIRST_EXPONENT, finder: this.#id };
-		const largest = this.log.acceptedPrimes.reduce((max, prime) => (prime.exponent > max.exponent ? prime : max), initial);
+		const { largest } = this;
 		return {
-			name: this.#name,
-			id: this.#id,
-			port: this.#id,
+			name: this.name,
+			id: this.id,
+			port: this.id,
 			key: "",
 			version: "",
 			peers: Object.fromEntries(peers),

@@ -13,10 +13,17 @@ import { explainUnreachable, startProgram, waitUntilListening } from "./program-
 import type { ObservedNode } from "./observed-node.ts";
 import { Relay } from "./relay.ts";
 
-/** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. No cluster has this many nodes. */
+/** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. */
 export const PORT_OFFSET = 100;
+/** The ids of one block of ports. Its last id belongs to the relay, and the next PORT_OFFSET ports to the programs. */
+const IDS_PER_BLOCK = PORT_OFFSET - 1;
 /** The user gets a warning if a program does not listen after this time. */
 const SLOW_START_MS = 20_000;
+
+/** Returns the id of the node with this index in a network of programs. No id is the port of another node's program. */
+export function programNodeId(basePort: number, index: number): number {
+	return basePort + 2 * PORT_OFFSET * Math.floor(index / IDS_PER_BLOCK) + (index % IDS_PER_BLOCK);
+}
 
 interface ProgramsOptions {
 	readonly basePort: number;

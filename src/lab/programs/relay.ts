@@ -70,6 +70,15 @@ export class Relay {
 		return node;
 	}
 
+	get nodes(): ObservedNode[] {
+		return [...this.#participants.values()].map(({ node }) => node);
+	}
+
+	/** The ids at both ends of each open link. */
+	get links(): [number, number][] {
+		return [...this.#links.values()].flatMap(({ dialler, acceptor }) => (dialler === this.injectorId ? [] : [[dialler, acceptor]]));
+	}
+
 	leave(id: number): void {
 		this.#participants.delete(id);
 		for (const [number, link] of this.#links) if (otherEnd(link, id) !== undefined) this.#closeLink(number, id);
@@ -149,9 +158,9 @@ export class Relay {
 	}
 
 	#linksOf(id: number): LinkState[] {
-		return [...this.#links.values()].flatMap((link) => {
-			const peer = otherEnd(link, id);
-			if (peer === undefined) return [];
+		const own = [...this.#links.values()].filter((link) => otherEnd(link, id) !== undefined);
+		return own.map((link) => {
+			const peer = otherEnd(link, id)!;
 			const direction = link.dialler === id ? "dialled" : "accepted";
 			return { peer, direction, way: "tcp", address: String(peer), key: null, round_trip: null, name: "", since: link.since };
 		});

@@ -2,11 +2,10 @@
 // through one connection to the teacher, and tests the program with the judge, the conformance test of the course.
 // The program normally keeps running while the teacher restarts the class. This process exits when the program does, when the class is over, or on Ctrl-C.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { hostname, networkInterfaces, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,16 +15,27 @@ import { attempt } from "../../common/attempt.ts";
 import { waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
-import type { TeacherMessage, StudentMessage, JoinRequest, Welcome } from "./messages.ts";
+import {
+	CLASS_VERSION,
+	HEARTBEAT_INTERVAL_MS,
+	type JoinRequest,
+	MAX_CLASS_LINE_BYTES,
+	type StudentMessage,
+	TEACHER_SILENCE_MS,
+	type TeacherMessage,
+	type Welcome,
+} from "./messages.ts";
 import { startProgram, waitUntilListening } from "./program-process.ts";
 import { PORT_OFFSET } from "./programs.ts";
+import { studentKeys } from "./student-key.ts";
 
 /** The judge first runs only level 1, which is quick and gives the class an early result. If that passes, it runs all levels up to 7. */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
-const HEARTBEAT_INTERVAL_MS = 5_000;
+/** The system would try for minutes, from an address that this machine may no longer have. */
+const CONNECT_TIMEOUT_MS = 5_000;
 /** Messages to the teacher are dropped while this much is waiting to be sent. */
-const MAX_UNSENT_BYTES = 1_048_576;
+const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 /** How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is where the error is. */
 const REPORTED_STDERR_CHARACTERS = 1_000;
 const CHECK_COMMAND = "check the command that the teacher's machine shows";
@@ -34,6 +44,8 @@ const CLASS_ENDED = "the class has ended, or cannot be reached";
 interface StudentOptions {
 	readonly teacher: Address;
 	readonly name: string;
+	/** The folder that keeps the student's key. */
+	readonly dataFolder: string;
 	/** Starts the student's program. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
 	/** False if the student has no program and runs our own daemon instead. */
@@ -51,9 +63,9 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 	});
 	const student = new Student(options);
 	onStopSignal(() => void student.exit());
-	const key = studentKey(name);
+	const keys = studentKeys(name, options.dataFolder);
 	while (socket !== null) {
-		await student.attend(socket, { type: "joins", name, key });
+		await student.attend(socket, { type: "joins", name, ...keys, version: CLASS_VERSION });
 		if (waitSeconds > 0) print(`${CLASS_ENDED}; trying to reach it again for ${waitSeconds} s`);
 		socket = await reconnect(teacher, waitSeconds);
 	}
@@ -81,14 +93,24 @@ class Student {
 	async attend(socket: Socket, request: JoinRequest): Promise<void> {
 		this.#socket = socket;
 		socket.on("error", () => {});
-		readLines(socket, (line) => this.#handleLine(line));
+		const silence = setTimeout(() => socket.destroy(), TEACHER_SILENCE_MS);
+		socket.on("data", () => silence.refresh());
+		let hasHeartbeats = false;
+		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
+			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
+			hasHeartbeats ||= message?.type === "heartbeat";
+			// A teacher sends the first heartbeat before the welcome. One of an earlier release sends none, and may well be silent.
+			if (message?.type === "welcome" && !hasHeartbeats) clearTimeout(silence);
+			this.#handleMessage(message);
+		});
 		sendMessage(socket, this.#id === 0 ? request : { ...request, id: this.#id });
 		const heartbeat = setInterval(() => socket.write("\n"), HEARTBEAT_INTERVAL_MS);
 		await new Promise((resolve) => socket.once("close", resolve));
 		clearInterval(heartbeat);
+		clearTimeout(silence);
 		this.#translator?.disconnect();
 		// A class would have answered. A node's own port, for example, closes the connection without a word.
-		if (this.#id === 0) await this.#exitNotAClass();
+		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
@@ -109,10 +131,10 @@ class Student {
 		return this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
 	}
 
-	#handleLine(line: string): void {
-		const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
+	#handleMessage(message: TeacherMessage | null): void {
 		if (message === null) void this.#exitNotAClass();
 		else if (message.type === "welcome") void this.#onWelcome(message);
+		else if (message.type === "heartbeat") this.#socket?.write("\n");
 		else if (message.type === "meet") void this.#translator?.openProxy(message.id);
 		else if (message.type === "refused") void this.exit(message.reason);
 		else this.#translator?.deliver(message);
@@ -129,7 +151,10 @@ class Student {
 		}
 		const translator = this.#translator!;
 		for (const other of [injectorId, ...others]) await translator.openProxy(other);
-		if (isSameId) return this.#reports.forEach((report) => this.#send(report));
+		if (isSameId) {
+			print(`you are back in the class, as node ${id}`);
+			return this.#reports.forEach((report) => this.#send(report));
+		}
 		// A new id means a new port, so a program that still runs under the old one has to be restarted.
 		this.#program?.kill("SIGKILL");
 		const port = id + PORT_OFFSET;
@@ -184,25 +209,18 @@ class Student {
 
 async function connectTo({ host, port }: Address): Promise<Socket> {
 	const socket = connect(port, host);
-	await once(socket, "connect");
+	const timer = setTimeout(() => socket.destroy(new Error(`no answer in ${CONNECT_TIMEOUT_MS / 1_000} s`)), CONNECT_TIMEOUT_MS);
+	await once(socket, "connect").finally(() => clearTimeout(timer));
 	return socket;
 }
 
 /** Returns null if the teacher cannot be reached in time. */
 async function reconnect(teacher: Address, waitSeconds: number): Promise<Socket | null> {
-	for (const deadline = Date.now() + waitSeconds * 1_000; Date.now() < deadline; await sleep(RECONNECT_INTERVAL_MS)) {
+	for (const deadline = performance.now() + waitSeconds * 1_000; performance.now() < deadline; await sleep(RECONNECT_INTERVAL_MS)) {
 		const socket = await connectTo(teacher).catch(() => null);
 		if (socket !== null) return socket;
 	}
 	return null;
-}
-
-/** Returns a hash of the machine, the folder and the name, by which the teacher tells apart two students with the same name. */
-function studentKey(name: string): string {
-	const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-	const macAddresses = new Set(interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac));
-	const parts = [hostname(), ...macAddresses, process.cwd(), name];
-	return createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 32);
 }
 
 /** Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program does not pass, if there is one. */

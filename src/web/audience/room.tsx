@@ -7,8 +7,11 @@ import { network } from "../model/network.ts";
 import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
 import { latestRecordReached, Records } from "./records.tsx";
 
+/** The URL changes when the server's machine joins another network. */
+const URL_CHECK_INTERVAL_MS = 5_000;
+
 /**
- * Fetches the URL of the visitors' page, and stores the visitors' names in the model.
+ * Follows the URL of the visitors' page, and stores the visitors' names in the model.
  * Returns null if that page is switched off, and undefined if the server has not answered yet or does not support visitors.
  */
 export function useVisitorsUrl(): string | null | undefined {
@@ -16,12 +19,16 @@ export function useVisitorsUrl(): string | null | undefined {
 	useEffect(() => {
 		const load = async (): Promise<void> => {
 			const response = await fetch("visitors");
+			if (response.status === 404) clearInterval(timer);
 			if (!response.ok) return;
 			const body = (await response.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };
 			for (const { id, name } of body.visitors) network.visitorNames.set(id, name);
 			setUrl(body.url);
 		};
-		load().catch(() => {});
+		const refresh = (): void => void load().catch(() => {});
+		refresh();
+		const timer = setInterval(refresh, URL_CHECK_INTERVAL_MS);
+		return () => clearInterval(timer);
 	}, []);
 	return url;
 }

@@ -1,18 +1,23 @@
 // The page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the class has admitted the student and there is a
 // function to run. It relays the node's link events over one WebSocket to the teacher's program, and reports the student's progress there (see
 // src/lab/programs/messages.ts). After an interruption it reconnects, and asks for the same node id again.
-import type { TeacherMessage, StudentMessage, LinkEvent } from "../../lab/programs/messages.ts";
+import {
+	CLASS_VERSION,
+	HEARTBEAT_INTERVAL_MS,
+	type LinkEvent,
+	type Progress,
+	type StudentMessage,
+	TEACHER_SILENCE_MS,
+	type TeacherMessage,
+} from "../../lab/programs/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
-import type { Grade } from "../exercise/rules.ts";
 import { Watchdog } from "../exercise/watchdog.ts";
 import type { FromStudentNode, ToStudentNode } from "./student-worker.ts";
 
 interface StudentFunction extends Source {
-	readonly grade: Grade;
+	readonly grade: Progress;
 }
 
-/** The class closes a connection that is silent for 20 s. */
-const KEEPALIVE_INTERVAL_MS = 5_000;
 const RECONNECT_DELAY_MS = 1_000;
 /** A worker that is silent for this long is assumed to be stuck in the student's function. */
 const HEARTBEAT_TIMEOUT_MS = 6_000;
@@ -48,7 +53,7 @@ export class StudentNode {
 		this.#name = name;
 		this.#kernel = kernel;
 		this.#connect();
-		setInterval(() => this.#socket?.readyState === WebSocket.OPEN && this.#socket.send(""), KEEPALIVE_INTERVAL_MS);
+		setInterval(() => this.#sendHeartbeat(), HEARTBEAT_INTERVAL_MS);
 	}
 
 	setFunction(latest: StudentFunction): void {
@@ -67,17 +72,31 @@ export class StudentNode {
 	#connect(): void {
 		const socket = new WebSocket(new URL("class", location.href.replace(/^http/, "ws")));
 		this.#socket = socket;
-		socket.addEventListener("open", () => {
-			const joins = { type: "joins", name: this.#name, key: `${this.#browserKey} ${this.#name}` } as const;
-			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
-		});
-		socket.addEventListener("message", ({ data }) => this.#handleMessage(JSON.parse(String(data)) as TeacherMessage));
-		socket.addEventListener("close", () => {
+		const listening = new AbortController();
+		const { signal } = listening;
+		// After a change of network a browser may take minutes to report the end of the old connection.
+		const giveUp = (): void => {
+			clearTimeout(silence);
+			listening.abort();
+			socket.close();
 			this.#stopWorker();
 			this.isConnected = false;
 			this.onChange();
 			if (!this.#isRefused) setTimeout(() => this.#connect(), RECONNECT_DELAY_MS);
-		});
+		};
+		let silence = setTimeout(giveUp, TEACHER_SILENCE_MS);
+		const onOpen = (): void => {
+			const joins = { type: "joins", name: this.#name, key: `${this.#browserKey} ${this.#name}`, version: CLASS_VERSION } as const;
+			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
+		};
+		const onMessage = ({ data }: MessageEvent): void => {
+			clearTimeout(silence);
+			silence = setTimeout(giveUp, TEACHER_SILENCE_MS);
+			this.#handleMessage(JSON.parse(String(data)) as TeacherMessage);
+		};
+		socket.addEventListener("open", onOpen, { signal });
+		socket.addEventListener("message", onMessage, { signal });
+		socket.addEventListener("close", giveUp, { signal });
 	}
 
 	#handleMessage(message: TeacherMessage): void {
@@ -91,6 +110,9 @@ export class StudentNode {
 			this.#isRefused = true;
 			this.error = message.reason;
 			this.onChange();
+		} else if (message.type === "heartbeat") {
+			// The page's own timer may run only once a minute while its tab is hidden.
+			this.#sendHeartbeat();
 		} else if (message.type !== "meet") {
 			// "meet" announces a new node. Only programs outside a browser have to prepare for that.
 			this.#trackLink(message);
@@ -137,6 +159,10 @@ export class StudentNode {
 
 	#sendToNode(message: ToStudentNode): void {
 		this.#worker?.postMessage(message, []);
+	}
+
+	#sendHeartbeat(): void {
+		if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send("");
 	}
 
 	#sendToClass(message: StudentMessage): void {

@@ -6,7 +6,7 @@ import { readConfig } from "../../../src/config/reading.ts";
 
 test("reconnecting a node with itself leaves its cut links alone", () => {
 	const cluster = new Cluster(readConfig(CLUSTER_OPTIONS, { nodes: 3, "base-port": 5001 }, {}), {
-		firstHttpPort: 10_000,
+		slots: Array.from({ length: 64 }, (_, index) => ({ port: 5001 + index, http: 10_000 + index })),
 		start: () => expect.unreachable(),
 		onNodeAdded: () => {},
 		onAllDone: () => {},

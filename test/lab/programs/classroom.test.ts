@@ -1,5 +1,6 @@
 // The teacher's side of a class, with plain sockets as students: their node ids, their results, and what the page shows.
 import { once } from "node:events";
+import { watch } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
@@ -16,6 +17,7 @@ import { Relay } from "../../../src/lab/programs/relay.ts";
 import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
 import { freePorts } from "../../end-to-end/ports.ts";
 import { until } from "../../end-to-end/until.ts";
+import { ScriptedStudent } from "./scripted-student.ts";
 
 let folder: string;
 let port: number;
@@ -140,7 +142,19 @@ test("the page shows why a student has no level yet", async () => {
 test("the page shows the error of a program even after a lot of other output", async () => {
 	const program =
 		'for (let i = 0; i < 100; i++) console.error("debug line " + i + " of my node, all is well"); throw new Error("my table is broken")';
-	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${port}`, "--wait", "0", "--", process.execPath, "--eval", program]);
+	const student = new DaemonProcess([
+		"class",
+		"--join",
+		`127.0.0.1:${port}`,
+		"--wait",
+		"0",
+		"--data-dir",
+		folder,
+		"--",
+		process.execPath,
+		"--eval",
+		program,
+	]);
 	const reason = await until("her program ended", () => classroom.students[0]?.last_words || undefined);
 	expect(reason).toMatch(/^your node ended with exit code 1\n/);
 	expect(reason).toContain("my table is broken");
@@ -154,7 +168,7 @@ test.each([
 	const otherPort = await freePorts();
 	const other = serve().listen(otherPort, "127.0.0.1");
 	await once(other, "listening");
-	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`]);
+	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`, "--data-dir", folder]);
 	const { code } = await student.ended;
 	other.close();
 	expect(student.stderr).toMatch(/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/);
@@ -182,15 +196,15 @@ test("the table of results has a student's primes without test broadcasts, and a
 		{ ...find, exponent: 31 },
 	]);
 	await classroom.close();
-	const [, row] = (await readFile(classroom.resultsFile, "utf8")).split("\r\n");
+	const [, row] = (await readFile(classroom.resultFiles[0]!, "utf8")).split("\r\n");
 	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1$/);
 });
 
 test("if many connections never ask to join, the oldest are closed, and students can still join", async () => {
 	const { id } = await joinClass("anna", "machine 1");
 	let closed = 0;
-	for (let count = 0; count < 200; count++) sockets.push(connect(port, "127.0.0.1").on("close", () => closed++));
-	await until("the oldest ones are closed", () => closed === 200 - 128);
+	for (let count = 0; count < 300; count++) sockets.push(connect(port, "127.0.0.1").on("close", () => closed++));
+	await until("the oldest ones are closed", () => closed === 300 - 256);
 	expect((await joinClass("ben", "machine 2")).id).toBe(id + 1);
 	expect(classroom.students.map(({ condition }) => condition)).toEqual(["starting", "starting"]);
 });
@@ -218,4 +232,43 @@ test("a name or a level of the wrong type does not end the class", async () => {
 	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
 	expect(classroom.students[0]?.level).toBe(0);
 	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+});
+
+test("a student whose old connection is dead takes its place, but a second program does not take that of the first", async () => {
+	const request = { name: "ben", key: "laptop" };
+	const first = await ScriptedStudent.join(port, request);
+	expect((await ScriptedStudent.join(port, { ...request, id: first.id })).id).toBe(first.id + 1);
+	first.isReachable = false;
+	expect((await ScriptedStudent.join(port, request)).id).toBe(first.id);
+});
+
+test("the longest line of a program reaches its peer, however much it grows when it is quoted", async () => {
+	const [anna, ben] = [await ScriptedStudent.join(port, { name: "anna" }), await ScriptedStudent.join(port, { name: "ben" })];
+	const link = anna.dial(ben.id);
+	for (const text of [JSON.stringify({ note: '"'.repeat(32_000) }), "\u0001".repeat(65_536)]) {
+		anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
+		await until("the line has arrived", () => ben.received.some((message) => message.type === "says" && message.text === text));
+	}
+	expect(classroom.network).toMatchObject({ nodes: [{ name: "anna" }, { name: "ben" }], links: [[anna.id, ben.id]] });
+});
+
+test("a student of an earlier release gets neither heartbeats nor lines that are too long for it", async () => {
+	const [anna, ben] = [await ScriptedStudent.join(port, { name: "anna" }), await ScriptedStudent.join(port, { name: "ben", version: 1 })];
+	const link = anna.dial(ben.id);
+	for (const text of ['"'.repeat(48_000), "last"]) anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
+	await until("the last line has arrived", () => ben.received.some((message) => message.type === "says" && message.text === "last"));
+	expect(ben.received.map(({ type }) => type)).toEqual(["welcome", "dials", "says", "says"]);
+});
+
+test("a burst of results is saved a few times, and the last one is kept", async () => {
+	const renamed: string[] = [];
+	const watcher = watch(folder, (event, name) => event === "rename" && renamed.push(String(name)));
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	for (let count = 1; count <= 1_000; count++) sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
+	await until("all have arrived", () => classroom.students[0]?.next === "rule 1000");
+	await classroom.close();
+	watcher.close();
+	expect(renamed.length).toBeLessThan(100);
+	classroom = await openClass();
+	expect(classroom.students).toMatchObject([{ next: "rule 1000", rules: [true, false] }]);
 });

@@ -1,0 +1,90 @@
+// The teacher's end of the connection to one student. Laptops change networks and fall asleep
+// without closing their connections, so both ends send heartbeats and give up after a silence.
+import type { Duplex } from "node:stream";
+import { attempt } from "../../common/attempt.ts";
+import type { Rate } from "../../common/token-bucket.ts";
+import { MAX_LINE_BYTES, readLines } from "./lines.ts";
+import { HEARTBEAT_INTERVAL_MS, MAX_CLASS_LINE_BYTES, type StudentMessage, type TeacherMessage } from "./messages.ts";
+
+/** A silent connection is closed after this time. */
+const IDLE_TIMEOUT_MS = 20_000;
+/** How long a student may take to answer the heartbeat of closeIfDead(). */
+const PROBE_TIMEOUT_MS = 3_000;
+/** Enough for a program with ten links, each with a hundred messages a second. */
+const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
+/** A student who leaves more than this unread is disconnected. */
+const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
+
+interface ConnectionEvents {
+	/** Receives null for a line that is not JSON. Nothing in a message has been validated. */
+	readonly onMessage: (message: Partial<StudentMessage> | null) => void;
+	readonly onFlood: () => void;
+}
+
+export class StudentConnection {
+	readonly closed: Promise<unknown>;
+	/** Resolves with true when the student's node accepts connections, or with false if the student disconnects before that. */
+	readonly listening = Promise.withResolvers<boolean>();
+	/** The version in the student's request to join. */
+	#version = 1;
+	readonly #socket: Duplex;
+
+	/** `socket` is a TCP socket, or a browser's WebSocket as a stream of lines. */
+	constructor(socket: Duplex, { onMessage, onFlood }: ConnectionEvents) {
+		this.#socket = socket;
+		const idleTimer = setTimeout(() => this.close(), IDLE_TIMEOUT_MS).unref();
+		const heartbeat = setInterval(() => this.#sendHeartbeat(), HEARTBEAT_INTERVAL_MS).unref();
+		socket.on("error", () => {}).on("data", () => idleTimer.refresh());
+		this.closed = new Promise((resolve) => socket.once("close", resolve));
+		void this.closed.then(() => {
+			clearTimeout(idleTimer);
+			clearInterval(heartbeat);
+			return this.listening.resolve(false);
+		});
+		const onLine = (line: string): void => onMessage(attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null));
+		readLines(socket, MAX_CLASS_LINE_BYTES, onLine, { rate: STUDENT_RATE, onExceeded: onFlood });
+	}
+
+	get isOpen(): boolean {
+		return !this.#socket.destroyed;
+	}
+
+	get answersHeartbeats(): boolean {
+		return this.#version >= 2;
+	}
+
+	setVersion(version: number): void {
+		this.#version = version;
+		this.#sendHeartbeat();
+	}
+
+	send(message: TeacherMessage): void {
+		const line = JSON.stringify(message);
+		// A student of version 1 would disconnect.
+		if (this.#version < 2 && Buffer.byteLength(line) > MAX_LINE_BYTES) return;
+		if (this.#socket.writableLength > MAX_UNSENT_BYTES) this.close();
+		else this.#socket.write(`${line}\n`);
+	}
+
+	refuse(reason: string): void {
+		this.send({ type: "refused", reason });
+		this.#socket.end();
+	}
+
+	close(): void {
+		this.#socket.destroy();
+	}
+
+	/** Sends a heartbeat, and closes the connection unless something arrives soon. */
+	async closeIfDead(): Promise<void> {
+		if (!this.isOpen || !this.answersHeartbeats) return;
+		const timer = setTimeout(() => this.close(), PROBE_TIMEOUT_MS);
+		this.#sendHeartbeat();
+		await Promise.race([this.closed, new Promise((resolve) => this.#socket.once("data", resolve))]);
+		clearTimeout(timer);
+	}
+
+	#sendHeartbeat(): void {
+		if (this.answersHeartbeats) this.send({ type: "heartbeat" });
+	}
+}

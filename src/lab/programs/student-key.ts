@@ -1,0 +1,38 @@
+// The keys by which a teacher recognises a student's program when it is started again, and tells
+// apart two students with the same name. They are opaque labels, not cryptographic keys.
+import { createHash, randomUUID } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
+import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import type { JoinRequest } from "./messages.ts";
+
+/**
+ * A laptop's adapters come and go, and on macOS even its host name depends on the network. So the
+ * key comes from a random token in the data folder. The machine's id, where there is one, tells
+ * apart the computers of a lab that share an account and its files.
+ */
+export function studentKeys(name: string, folder: string): Required<Pick<JoinRequest, "key" | "formerKey">> {
+	const machineId = attempt(() => readFileSync("/etc/machine-id", "utf8"), "");
+	const token = loadToken(folder) || `${hostname()} ${process.cwd()}`;
+	return { key: hash([token, machineId, name]), formerKey: versionOneKey(name) };
+}
+
+/** Creates the token if necessary. Returns "" if the folder cannot be written to. */
+function loadToken(folder: string): string {
+	const file = join(folder, "student-token");
+	attempt(() => mkdirSync(folder, { recursive: true }), undefined);
+	attempt(() => writeFileSync(file, `${randomUUID()}\n`, { flag: "wx" }), undefined);
+	return attempt(() => readFileSync(file, "utf8").trim(), "");
+}
+
+/** The key under which a class.json of an earlier release knows this student. */
+function versionOneKey(name: string): string {
+	const interfaces = Object.values(attempt(networkInterfaces, {})).flatMap((addresses) => addresses ?? []);
+	const macAddresses = new Set(interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac));
+	return hash([hostname(), ...macAddresses, process.cwd(), name]);
+}
+
+function hash(parts: readonly string[]): string {
+	return createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 32);
+}

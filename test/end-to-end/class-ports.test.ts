@@ -1,0 +1,63 @@
+// A class on a machine whose ports are partly in use, and a class of a hundred.
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { afterEach, expect, onTestFinished, test } from "vitest";
+import type { ClusterState, NodeState } from "../../src/http/contract.ts";
+import type { ClassNetwork } from "../../src/lab/programs/messages.ts";
+import { ScriptedStudent } from "../lab/programs/scripted-student.ts";
+import { freePorts } from "./ports.ts";
+import { TestBed } from "./test-bed.ts";
+import { until } from "./until.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+async function startClass(...more: readonly string[]) {
+	const [basePort, http, port] = [await freePorts(3), await freePorts(), await freePorts()];
+	const options = { "base-port": basePort, http, port, "data-dir": bed.folder() };
+	const teacher = bed.run(["class", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`), ...more]);
+	return { teacher, basePort, http, port };
+}
+
+const getJson = async <T>(port: number, path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${port}/${path}`)).json()) as T;
+
+/** Does nothing if another program has the port already. */
+async function occupy(port: number): Promise<void> {
+	const server = createServer().listen(port, "0.0.0.0");
+	onTestFinished(() => void server.close());
+	await once(server, "listening").catch(() => {});
+}
+
+test("a class exits if the port that was given for browsers is in use, before it invites anybody", async () => {
+	const visitors = await freePorts();
+	await occupy(visitors);
+	const { teacher } = await startClass(`--visitors=${visitors}`);
+	expect((await teacher.ended).code).toBe(1);
+	expect(teacher.stderr).toBe(`gimps-node: port ${visitors} is in use: give visitors another one with --visitors\n`);
+});
+
+test("a class runs without a page for browsers, and the public URL names the host in its command", async () => {
+	const { teacher, http, port } = await startClass("--visitors=off", "--public-url=https://primes.school.example");
+	expect(await until("the page answers", () => getJson(http, "visitors"))).toMatchObject({ url: null });
+	expect((await getJson<ClusterState>(http, "cluster")).lesson!.invitation).toContain(`--join primes.school.example:${port}`);
+	expect(teacher.stderr).not.toContain("browser");
+});
+
+test("a hundred students join at once, and all are connected to the network", { tags: "long" }, async () => {
+	const visitors = await freePorts();
+	const { basePort, http, port } = await startClass(`--visitors=${visitors}`);
+	await until("the class is open", () => getJson(visitors, "network"));
+	const students = await Promise.all(Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })));
+	const ids = new Set(students.map(({ id }) => id));
+	expect(ids.size).toBe(100);
+	// A program listens 100 ports above its id, and needs the ports that are the ids of the others.
+	expect([...ids, basePort, basePort + 1, basePort + 2].filter((id) => ids.has(id + 100))).toEqual([]);
+	for (const student of students) student.send({ type: "listens" });
+	for (const student of students) {
+		student.dial(student.peers[0]!);
+		await until("a built-in node answers", () => student.received.some((message) => JSON.stringify(message).includes("PONG")));
+	}
+	const last = Math.max(...ids);
+	expect(await until("the last node has a state", () => getJson<NodeState>(http, `${last}/state`))).toMatchObject({ id: last });
+	expect((await getJson<ClassNetwork>(visitors, "class/network")).nodes).toHaveLength(103);
+});

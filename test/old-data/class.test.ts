@@ -1,0 +1,38 @@
+// The folder of a class of an earlier version can still be used.
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import type { ClusterState } from "../../src/http/contract.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+import { until } from "../end-to-end/until.ts";
+import { ScriptedStudent } from "../lab/programs/scripted-student.ts";
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+test("a class of 0928ff9b keeps its students and results, and recognises them by their former keys", async () => {
+	const folder = bed.folder();
+	cpSync(new URL("0928ff9b-class", import.meta.url), folder, { recursive: true });
+	const results = readFileSync(join(folder, "results.csv"));
+	const [http, port] = [await freePorts(), await freePorts()];
+	// Node ids are ports, and those of this folder lie among the ports that the system gives to outgoing connections.
+	const basePort = await freePorts(5);
+	const moved = (text: string): string => text.replaceAll(/\b3470(\d)\b/g, (_, index: string) => String(basePort + Number(index)));
+	writeFileSync(join(folder, "class.json"), moved(readFileSync(join(folder, "class.json"), "utf8")));
+	const teacher = bed.run(["class", `--port=${port}`, `--http=${http}`, "--visitors=off", `--base-port=${basePort}`, "--data-dir", folder]);
+	const state = await until(
+		"the page answers",
+		async () => (await (await fetch(`http://127.0.0.1:${http}/cluster`)).json()) as ClusterState,
+	);
+	expect(state.lesson!.students).toMatchObject([
+		{ id: basePort + 3, name: "ada", level: 1, rules: [] },
+		{ id: basePort + 4, name: "ben", level: 1, rules: [] },
+	]);
+	const ben = await ScriptedStudent.join(port, { name: "ben", key: "new 1", formerKey: "c56697969c75ce32199ef47b1040d017" });
+	// Ada joined with 8f66c220, whose key was the name.
+	const ada = await ScriptedStudent.join(port, { name: "ada", key: "new 2", formerKey: "unknown" });
+	expect([ada.id, ben.id]).toEqual([basePort + 3, basePort + 4]);
+	await teacher.end("SIGTERM");
+	expect(readFileSync(join(folder, "results.csv"), "utf8")).toBe(moved(results.toString()));
+});
