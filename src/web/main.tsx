@@ -2,7 +2,7 @@
 // from it. The URL's fragment names the view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
-import { ClassTable } from "./audience/class-table.tsx";
+import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { formatDate, joinNames, plural } from "./common/format.ts";
 import { throttle } from "./common/ui.tsx";
@@ -25,8 +25,7 @@ function App() {
 	const view = currentView();
 	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
-	// A cluster that runs a class of students (`gimps-node class`) reports the command with which they join as `invitation`.
-	const isClass = Boolean(network.cluster?.lesson.invitation);
+	const { isClass } = network;
 	return (
 		<>
 			<header class="top">
@@ -45,9 +44,9 @@ function App() {
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
 			<main class={isClass ? undefined : "room-last"}>
-				{view === "gossip" && typeof visitorsUrl === "string" && <Room url={visitorsUrl} isClass={isClass} />}
-				{view === "gossip" && isClass && <ClassTable {...network.cluster!.lesson} />}
-				{view === "gossip" && <Gossip />}
+				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
+				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
+				{view === "gossip" && !isClass && <Gossip />}
 				{view === "search" && <Search />}
 				{view === "nodes" && <Nodes />}
 			</main>
@@ -92,7 +91,10 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const { nodes, cluster } = network;
 	if (network.isServerLost) return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
-	const nodesThatAre = (...conditions: readonly Condition[]) => nodes.filter((node) => conditions.includes(network.conditionOf(node)));
+	// Students come and go, which is no alarm. The list of the class shows it.
+	const students = cluster?.lesson.students ?? [];
+	const ownNodes = nodes.filter((node) => !students.some(({ id }) => id === node.id));
+	const nodesThatAre = (...conditions: readonly Condition[]) => ownNodes.filter((node) => conditions.includes(network.conditionOf(node)));
 	const notes: string[] = [];
 	/** Adds "Cole asleep", "5 asleep", or just "asleep" if that is true of all nodes. */
 	const addNote = (label: string, affected: readonly NodeRecord[]): void => {
@@ -108,7 +110,9 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 
 	const stopped = nodesThatAre("stopped");
 	const [first] = stopped;
-	if (first === undefined) return { alarm: "", summary: `${plural(nodes.length, "node")}, ${notes.join(", ") || "all well"}` };
+	const present = students.filter(({ condition }) => condition !== "away" && condition !== "ended").length;
+	const size = students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
+	if (first === undefined) return { alarm: "", summary: `${size}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
 	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
 	const alarm = stopped.length === 1 ? `${first.name} stopped${when}` : `${stopped.length} of ${nodes.length} nodes stopped`;

@@ -53,8 +53,8 @@ export function PhoneInvitation({ url }: { readonly url: string | null }) {
 	);
 }
 
-/** The panel for the projector. `isClass`: the audience consists of students who write their own nodes (`gimps-node class`), usually on laptops. */
-export function Room({ url, isClass }: { readonly url: string; readonly isClass: boolean }) {
+/** The panel for the projector. */
+export function Room({ url }: { readonly url: string }) {
 	const [leader] = network.states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
 	const largest = leader?.biggest_prime ?? 0;
 	const reached = latestRecordReached(largest);
@@ -73,7 +73,7 @@ export function Room({ url, isClass }: { readonly url: string; readonly isClass:
 					</p>
 				)}
 				<p>
-					{isClass ? "Join without installing anything" : "Join from your phone"}: scan the code, or open <VisitorsLink url={url} />.
+					Join from your phone: scan the code, or open <VisitorsLink url={url} />.
 				</p>
 				<Records largest={largest} />
 			</div>

@@ -170,6 +170,10 @@ function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Captio
 	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
 	const total = confirmed.length + unconfirmed.length;
 	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
+	const headline = [`${network.nameOf(find.finder)} found `, <Mersenne exponent={find.exponent} />];
+	// Whether a student's node tests a prime cannot be seen from outside.
+	if (network.isClass)
+		return { headline, emphasis: total > 0 && `The news has reached ${count} nodes.`, detail: "Click one to start a rumour." };
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
@@ -177,7 +181,7 @@ function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Captio
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger))
 		detail += " The others already knew a larger prime, and skipped this one.";
 	return {
-		headline: [`${network.nameOf(find.finder)} found `, <Mersenne exponent={find.exponent} />],
+		headline,
 		emphasis: "A prime spreads like a rumour, but no node accepts it unchecked:",
 		// A page that was just opened does not know any node yet.
 		detail: total === 0 ? "each node tests it." : detail,

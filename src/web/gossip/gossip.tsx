@@ -74,7 +74,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 			</div>
 			<div class="stage">
 				<Ring {...props} links={links} actionOf={actionOf} onLinkClick={cluster === null ? null : (link) => void game.toggleLink(link)} />
-				<SpaceTimeDiagram {...props} />
+				{!network.isClass && <SpaceTimeDiagram {...props} />}
 			</div>
 			<div class="player wrap soft">
 				<ReplayControls replay={replay} isDisabled={broadcast === null} />

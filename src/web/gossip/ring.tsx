@@ -10,6 +10,8 @@ import { type BroadcastProps, hasMissed, informedNodes, progressOf, type ShownNo
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
 const MAX_NODES_WITH_NAMES = 64;
+/** In a class, students choose the names, and long ones would leave no room for the ring. */
+const CLASS_LIMITS = { nameLength: 9, nodesWithHorizontalNames: 14 };
 const ARROW_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
 
 const crossAt = ({ x, y }: Point): string => `M${x - 5} ${y - 5}l10 10m0 -10l-10 10`;
@@ -121,8 +123,9 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	const count = Math.max(1, nodes.length);
 	const isNarrow = width < NARROW_WIDTH;
 	const isCrowded = count > MAX_NODES_WITH_NAMES;
-	const hasSpokes = count > MAX_NODES_WITH_HORIZONTAL_NAMES && !isCrowded;
-	const maxNameLength = isNarrow ? 11 : 16;
+	const limits = network.isClass ? CLASS_LIMITS : null;
+	const hasSpokes = count > (limits?.nodesWithHorizontalNames ?? MAX_NODES_WITH_HORIZONTAL_NAMES) && !isCrowded;
+	const maxNameLength = limits?.nameLength ?? (isNarrow ? 11 : 16);
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
 	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;

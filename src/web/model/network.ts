@@ -24,7 +24,7 @@ const CLUSTER = {
 	/** The cut links, as pairs of node ids. */
 	cut: [[0]],
 	/** Filled in only if the cluster runs a class of students. */
-	lesson: { invitation: "", students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", last_words: "" }] },
+	lesson: { invitation: "", students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], last_words: "" }] },
 } satisfies Partial<Record<keyof ClusterState, unknown>>;
 
 export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
@@ -98,6 +98,11 @@ export class Network {
 		}
 		if (event === "reach" || event === "state") this.#updateForeignNodes();
 		if (event !== "message" && event !== "state") this.onChange();
+	}
+
+	/** Whether the nodes are those of a class of students (`gimps-node class`). */
+	get isClass(): boolean {
+		return Boolean(this.cluster?.lesson.invitation);
 	}
 
 	get watchedIds(): ReadonlySet<number | null> {

@@ -8,6 +8,8 @@ import {
 	type StudentMessage,
 	type TeacherMessage,
 } from "../../../src/lab/programs/messages.ts";
+import { PING_INTERVAL_MS } from "../../../src/protocol/base/limits.ts";
+import type { Message } from "../../../src/protocol/base/messages.ts";
 import { until } from "../../end-to-end/until.ts";
 
 export class ScriptedStudent {
@@ -17,8 +19,11 @@ export class ScriptedStudent {
 	isReachable = true;
 	id = 0;
 	peers: readonly number[] = [];
+	/** The peer of each open link. */
+	readonly #links = new Map<number, number>();
+	readonly #seenPrimes = new Set<string>();
 
-	/** Resolves once the class has admitted the student. From then on its node answers each PING. */
+	/** Resolves once the class has admitted the student. From then on its node answers each PING and forwards each PRIME. */
 	static async join(port: number, request: Omit<JoinRequest, "type">): Promise<ScriptedStudent> {
 		const student = new ScriptedStudent(port);
 		student.send({ type: "joins", version: CLASS_VERSION, ...request });
@@ -38,9 +43,22 @@ export class ScriptedStudent {
 	/** Opens a link and greets the peer. Returns the link's number. */
 	dial(to: number): number {
 		const link = this.id * 2 ** 32 + to;
+		this.#links.set(link, to);
 		this.send({ type: "dials", link, from: this.id, to });
 		this.say(link, to, { msg_type: "PING" });
 		return link;
+	}
+
+	/** Connects to the initial peers, and keeps pinging all peers. */
+	startNode(): void {
+		this.send({ type: "listens", isJudged: true });
+		for (const peer of this.peers) this.dial(peer);
+		const timer = setInterval(() => this.sayToAll({ msg_type: "PING" }), PING_INTERVAL_MS);
+		this.socket.once("close", () => clearInterval(timer));
+	}
+
+	sayToAll(fields: object): void {
+		for (const [link, peer] of this.#links) this.say(link, peer, fields);
 	}
 
 	say(link: number, to: number, fields: object): void {
@@ -52,6 +70,17 @@ export class ScriptedStudent {
 		this.received.push(message);
 		if (message.type === "heartbeat") this.socket.write("\n");
 		else if (message.type === "welcome") [this.id, this.peers] = [message.id, message.peers];
-		else if (message.type === "says" && message.text.includes('"PING"')) this.say(message.link, message.from, { msg_type: "PONG" });
+		else if (message.type === "dials") this.#links.set(message.link, message.from);
+		else if (message.type === "hangs up") this.#links.delete(message.link);
+		else if (message.type === "says" && message.text.includes("msg_type")) this.#respond(message.link, JSON.parse(message.text));
+	}
+
+	#respond(link: number, { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data }: Message): void {
+		if (msg_type === "PING") this.say(link, msg_forwarder, { msg_type: "PONG" });
+		const name = `${msg_originator} ${msg_id}`;
+		if (msg_type !== "PRIME" || ttl === 0 || msg_originator === this.id || this.#seenPrimes.has(name)) return;
+		this.#seenPrimes.add(name);
+		for (const [other, peer] of this.#links)
+			if (other !== link) this.say(other, peer, { msg_type, msg_id, msg_originator, ttl: ttl - 1, data });
 	}
 }

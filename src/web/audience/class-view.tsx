@@ -1,0 +1,64 @@
+// The page that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
+// has the network, how to join, the rule at which most students are stuck, and everybody's progress.
+import { useEffect, useRef } from "preact/hooks";
+import { findKey } from "../../http/finds.ts";
+import { nowSeconds } from "../common/format.ts";
+import { classes } from "../common/ui.tsx";
+import { Gossip } from "../gossip/gossip.tsx";
+import { network, type ShownStudent } from "../model/network.ts";
+import { ClassProgress } from "./class-progress.tsx";
+import { QrCode, VisitorsLink } from "./invitation.tsx";
+import "./class.css";
+
+/** Until more students than this have joined, the invitation gets more room. */
+const FEW_STUDENTS = 16;
+/** After a rumour the teacher is probably still talking about it, so no prime replaces it for this long. */
+const RUMOUR_SHOWN_SECONDS = 30;
+
+interface ClassViewProps {
+	/** The page for browsers; null if it is turned off. */
+	readonly url: string | null;
+	/** The command with which a program joins. */
+	readonly invitation: string;
+	readonly students: readonly ShownStudent[];
+}
+
+export function ClassView({ url, invitation, students }: ClassViewProps) {
+	useLatestPrime();
+	return (
+		<div class={classes("lesson", students.length <= FEW_STUDENTS && "gathering")}>
+			<section class="join" aria-label="How to join">
+				{url !== null && <QrCode text={url} />}
+				<div>
+					{url !== null && (
+						<>
+							<p class="soft">Join in your browser</p>
+							<p class="address">
+								<VisitorsLink url={url} />
+							</p>
+						</>
+					)}
+					<p class="soft">{url === null ? "Join with your own program" : "or with your own program"}</p>
+					<code class={classes(url === null && "address")}>
+						{invitation} <span>{'-- python3 node.py "{port}" "{peers}"'}</span>
+					</code>
+				</div>
+			</section>
+			<Gossip />
+			<ClassProgress students={students} />
+		</div>
+	);
+}
+
+/** Replays each new prime, so that the picture stays current while nobody clicks. A prime that the teacher has chosen stays. */
+function useLatestPrime(): void {
+	const latest = network.finds.at(-1);
+	const key = latest === undefined ? null : findKey(latest);
+	const chosenHere = useRef<string | null>(null);
+	const isRumourRecent = nowSeconds() - (network.rumours.at(-1)?.found ?? 0) < RUMOUR_SHOWN_SECONDS;
+	useEffect(() => {
+		if (key === null || key === chosenHere.current || isRumourRecent) return;
+		if (network.replayedKey !== null && network.replayedKey !== chosenHere.current) return;
+		network.replayedKey = chosenHere.current = key;
+	}, [key, isRumourRecent]);
+}
