@@ -1,14 +1,12 @@
 // The simulated connections of src/simulation, with further failures: processes that end, and broken connections, which one end or both may notice.
 import { type End, type Host, Connections as PlainConnections } from "../../src/simulation/connections.ts";
-import { Archive } from "./archive.ts";
 import { SignatureCache } from "./simulated-crypto.ts";
 
 export type { Host } from "../../src/simulation/connections.ts";
 
 export class Connections extends PlainConnections {
-	/** The checked signatures and stored batches of this network, shared by all nodes. */
+	/** The checked signatures of this network, shared by all nodes. */
 	readonly signatureCache = new SignatureCache();
-	readonly archive = new Archive();
 
 	/** Whether the node makes false statements. */
 	isLiar(port: number): boolean {

@@ -1,6 +1,5 @@
 // Checks that a node evicts only silent peers, also after it was suspended. Throws an error otherwise.
 import { strict as assert } from "node:assert";
-import { STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
 
 interface LastSeen {
 	readonly at: number;
@@ -14,9 +13,11 @@ export class EvictionCheck {
 	readonly #lastSeen = new Map<number, LastSeen>();
 	readonly #peerOfLink = new Map<number, number>();
 	readonly #unread: ReadonlyMap<number, number>;
+	readonly #staleAfterMs: number;
 
 	/** unread: how many messages wait to be read, by link. */
-	constructor(unread: ReadonlyMap<number, number>) {
+	constructor(unread: ReadonlyMap<number, number>, staleAfterMs: number) {
+		this.#staleAfterMs = staleAfterMs;
 		this.#unread = unread;
 	}
 
@@ -37,7 +38,7 @@ export class EvictionCheck {
 	onEvicted(now: number, peer: number): void {
 		const { at, suspendedMs } = this.#lastSeen.get(peer) ?? NEVER;
 		assert(
-			now - at - suspendedMs > STALE_AFTER_MS,
+			now - at - suspendedMs > this.#staleAfterMs,
 			`evicted ${peer}, which was last seen ${now - at} ms ago; suspended for ${suspendedMs} of them`,
 		);
 		for (const [link, linkedPeer] of this.#peerOfLink)

@@ -1,17 +1,15 @@
 // Invariants: what must be true after every step of a node, whatever its peers do. Throws an error with the details otherwise.
 import { strict as assert } from "node:assert";
 import type { Core } from "../../src/node/core.ts";
+import type { CoreOptions } from "../../src/node/create-core.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { EvictionCheck } from "./eviction-check.ts";
 import type { Recipient } from "../../src/protocol/events.ts";
-import { SUSPENDED_MS, EVICT_INTERVAL_MS, MAX_PEERS, STALE_AFTER_MS } from "../../src/protocol/base/limits.ts";
+import { SUSPENDED_MS, MAX_PEERS } from "../../src/protocol/base/limits.ts";
 import { MAX_FORWARDED_TTL, MAX_UNVERIFIED_CLAIMS } from "../../src/protocol/limits.ts";
 import { type AnyMessage, isSigned, unsigned } from "../../src/protocol/messages/kinds.ts";
 import type { Node } from "../../src/protocol/node.ts";
-import type { SearchChange } from "../../src/search/shared/events.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
-import { recordsOf } from "../../src/search/batch.ts";
-import { claimsPrime } from "../../src/search/record.ts";
 import { MAX_LINKS } from "../../src/net/limits.ts";
 
 /**
@@ -24,8 +22,6 @@ export const FIRST_LIAR = 9_000;
 
 /** A wake-up that is this late does not count as a suspension. */
 const LAG_MS = SUSPENDED_MS + 1;
-/** A wake-up that is this late certainly does. */
-const SURELY_SUSPENDED_MS = EVICT_INTERVAL_MS + SUSPENDED_MS;
 /** A lease is counted from the check of its signature, which may be this late after a suspension. */
 const LEASE_LAG_MS = 20_000;
 /** The end of a lease is noticed within this time. */
@@ -40,6 +36,7 @@ export interface InvariantsDependencies {
 
 export class Invariants {
 	readonly #ownId: number;
+	readonly #options: CoreOptions;
 	readonly #core: Core;
 	readonly #node: Node;
 	readonly #isLiar: (peer: number) => boolean;
@@ -53,8 +50,6 @@ export class Invariants {
 	readonly #peerOfLink = new Map<number, number>();
 	/** The exponents that PRIMEs of other nodes have announced. */
 	readonly #announced = new Set<number>();
-	/** The exponents that the batches of each other key claim to give primes. */
-	readonly #claimedBy = new Map<string, readonly number[]>();
 	/** This node's own finds, as "exponent msg_id". After the loss of its database it may find a prime again, with another id. */
 	readonly #finds = new Set<string>();
 	#suspendedMs = 0;
@@ -65,11 +60,12 @@ export class Invariants {
 	#largest = 2;
 	#steps = 0;
 
-	constructor(ownId: number, core: Core, { unread, isLiar }: InvariantsDependencies) {
-		this.#ownId = ownId;
+	constructor(options: CoreOptions, core: Core, { unread, isLiar }: InvariantsDependencies) {
+		this.#ownId = options.id;
+		this.#options = options;
 		this.#core = core;
 		this.#node = core.node;
-		this.#evictions = new EvictionCheck(unread);
+		this.#evictions = new EvictionCheck(unread, options.timing.staleAfterMs);
 		this.#isLiar = isLiar;
 	}
 
@@ -114,10 +110,8 @@ export class Invariants {
 		else if (output.type === "ban")
 			assert(Number(output.host.replace("node", "")) >= FIRST_LIAR, `an honest node is banned: ${output.host}`);
 		else if (output.type === "close-link") this.#checkClosed(output.link, output.reason);
-		else if (output.type === "store") this.#recordClaims(output.change);
 		else if (output.type === "event") {
 			if (output.event === "prime-found") this.#checkFound(output.facts.exponent, output.facts.msg_id);
-			if (output.event === "key-wrong" || output.event === "key-forked") this.#claimedBy.delete(output.facts.key);
 			// On a new link a peer may count from 0 again, so its earlier messages are forgotten.
 			if (output.event === "link-opened") this.#processed.delete(output.facts.peer);
 			if (output.event === "peer-joined") this.#evictions.onSeen(now, output.facts.peer);
@@ -127,22 +121,8 @@ export class Invariants {
 
 	/** A node may announce only primes that it did not know of. */
 	#checkFound(exponent: number, id: number): void {
-		const isKnownPrime = this.#announced.has(exponent) || [...this.#claimedBy.values()].some((exponents) => exponents.includes(exponent));
-		if (isKnownPrime) assert.fail(`a node announced a prime that it already knew: ${exponent}`);
+		if (this.#announced.has(exponent)) assert.fail(`a node announced a prime that it already knew: ${exponent}`);
 		this.#finds.add(`${exponent} ${id}`);
-	}
-
-	/** Remembers which primes are claimed in stored batches, except by this node and by rejected keys. */
-	#recordClaims({ dropKeys = [], batches = [] }: SearchChange): void {
-		for (const key of dropKeys) this.#claimedBy.delete(key);
-		for (const { batch } of batches) {
-			const primes = recordsOf(batch).filter(claimsPrime);
-			const { journals, evidence } = this.#core.shared!;
-			const journal = journals.table.find(batch.key);
-			if (primes.length === 0 || journal === undefined || journal === journals.table.own || evidence.trust.isRejected(journal.number))
-				continue;
-			this.#claimedBy.set(batch.key, [...(this.#claimedBy.get(batch.key) ?? []), ...primes.map(({ exponent }) => exponent)]);
-		}
 	}
 
 	#checkClosed(link: number, reason: string): void {
@@ -191,7 +171,7 @@ export class Invariants {
 		}
 		const isSentBack = links.length === 1 && sent.ttl === 0 && this.#peerOfLink.get(links[0]!) === cause.msg_forwarder;
 		assert(!isSentBack, "a prime went back to its sender");
-		const ttl = Math.min(cause.ttl, MAX_FORWARDED_TTL) - 1;
+		const ttl = Math.min(cause.ttl, Math.max(this.#options.primeTtl, MAX_FORWARDED_TTL)) - 1;
 		assert.deepEqual(unsigned(sent), { ...unsigned(cause), msg_forwarder: this.#ownId, ttl });
 		assert(!isSigned(sent) || sent.msg_originator_sig === cause.msg_originator_sig);
 		for (const link of links) {
@@ -211,7 +191,7 @@ export class Invariants {
 		const lateMs = input.type === "timer" ? now - this.#expectedWake : 0;
 		const isWakingUp = (input.type === "wake-up" || input.type === "reset") && this.#asleepSince !== null;
 		if (isWakingUp) return now - this.#asleepSince!;
-		return lateMs > SURELY_SUSPENDED_MS ? lateMs - EVICT_INTERVAL_MS : 0;
+		return lateMs > this.#options.timing.evictEveryMs + SUSPENDED_MS ? lateMs - this.#options.timing.evictEveryMs : 0;
 	}
 
 	/** No lease lasts longer than it says. */
@@ -233,7 +213,7 @@ export class Invariants {
 		}
 		if (input.type === "wake-up" || input.type === "reset") {
 			// The routines start again, each within its period.
-			if (this.#asleepSince !== null) this.#suspendedMs += now - this.#asleepSince + EVICT_INTERVAL_MS;
+			if (this.#asleepSince !== null) this.#suspendedMs += now - this.#asleepSince + this.#options.timing.evictEveryMs;
 			this.#asleepSince = null;
 		}
 		if (input.type === "timer" && now > this.#expectedWake + 1) this.#suspendedMs += now - this.#expectedWake;
@@ -241,8 +221,8 @@ export class Invariants {
 		if (input.type === "timer" && this.#node.base.awake && timerAt <= now)
 			assert.fail(`the timer is due at once again: ${timerAt} at ${now}`);
 		if (input.type === "timer" && this.#node.base.awake && now >= this.#nextEvictionCheckAt) {
-			this.#nextEvictionCheckAt = now + EVICT_INTERVAL_MS;
-			const maxMs = STALE_AFTER_MS + EVICT_INTERVAL_MS + LAG_MS + this.#suspendedMs;
+			this.#nextEvictionCheckAt = now + this.#options.timing.evictEveryMs;
+			const maxMs = this.#options.timing.staleAfterMs + this.#options.timing.evictEveryMs + LAG_MS + this.#suspendedMs;
 			for (const { id, lastSeenAt } of this.#node.base.peers.values())
 				if (now - lastSeenAt > maxMs)
 					assert.fail(`not evicted: ${id}, last seen ${now - lastSeenAt} ms ago, suspended for ${this.#suspendedMs}`);

@@ -24,6 +24,8 @@ const { values } = parseArgs({
 		acquainted: { type: "boolean", default: false },
 		/** Turns churn off: no node leaves, and no connection breaks. */
 		calm: { type: "boolean", default: false },
+		/** Runs this many worlds (world/run.ts) instead. */
+		worlds: { type: "string" },
 		/** Runs a storm (storm.ts) instead: injects faults of every kind, stops them, and checks that all nodes agree. --seeds N runs N seeds. */
 		storm: { type: "boolean", default: false },
 		seeds: { type: "string" },
@@ -37,6 +39,10 @@ const { values } = parseArgs({
 		plant: { type: "string" },
 	},
 });
+if (values.worlds !== undefined) {
+	(await import("./world/run.ts")).runWorlds(Number(values.seed ?? 1), Number(values.worlds));
+	process.exit();
+}
 if (values.storm || values.plant !== undefined) {
 	if (values.storm) runStorms(values);
 	else detectMutations(values.plant!, values);

@@ -5,10 +5,10 @@ import { leaseText, type SignedLease } from "../../src/search/payloads.ts";
 import { byteLength, batchText } from "../../src/search/batch.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import type { VerifiedBatch } from "../../src/search/shared/events.ts";
+import { hashText } from "../../src/storage/signatures.ts";
 
 /** Remembers the results of checks, since a thousand simulated nodes share the same objects. */
 export class SignatureCache {
-	readonly batches = new WeakMap<Batch, VerifiedBatch>();
 	readonly leases = new WeakMap<SignedLease, boolean>();
 }
 
@@ -46,12 +46,8 @@ export class SimulatedCrypto {
 	}
 
 	#verifyBatch(batch: Batch): VerifiedBatch {
-		const cached = this.#cache.batches.get(batch);
-		if (cached !== undefined) return cached;
 		const text = batchText(batch);
-		const answer = signature(batch.key, text) === batch.sig ? { hash: hashOf(text), bytes: byteLength(text) } : null;
-		this.#cache.batches.set(batch, answer);
-		return answer;
+		return signature(batch.key, text) === batch.sig ? { hash: hashOf(text), bytes: byteLength(text) } : null;
 	}
 
 	#isSigned(lease: SignedLease): boolean {
@@ -68,9 +64,8 @@ export function keyOf(name: string): string {
 	return fakeDigest(name, 43);
 }
 
-export function hashOf(text: string): string {
-	return fakeDigest(text, 43);
-}
+/** The real hash, because the store checks it. */
+export const hashOf = hashText;
 
 export function signature(key: string, text: string): string {
 	return fakeDigest(`${key} ${text}`, 86);

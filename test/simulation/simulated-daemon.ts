@@ -9,12 +9,13 @@ import { SimulatedDatabase } from "./simulated-database.ts";
 import { SimulatedProofs } from "./simulated-proofs.ts";
 import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
+import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
 import type { Core } from "../../src/node/core.ts";
-import { createCore } from "../../src/node/create-core.ts";
+import { type CoreOptions, createCore } from "../../src/node/create-core.ts";
 import { Driver, type DriverDependencies } from "../../src/node/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
-import { DIALLED_LINKS } from "../../src/protocol/limits.ts";
+import { DIALLED_LINKS, MAX_CHECK_SECONDS } from "../../src/protocol/limits.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 import { parseMessage, type Received } from "../../src/protocol/messages/parse.ts";
 import type { Node } from "../../src/protocol/node.ts";
@@ -36,6 +37,11 @@ export interface SimulatedDaemonOptions {
 	readonly workers?: number;
 	readonly secondsPerTest?: (exponent: number) => number;
 	readonly doubleCheck?: number;
+	/** Replaces the options of the core that the fields above would give. */
+	readonly configured?: (key: string) => CoreOptions;
+	readonly exitsWhenDone?: boolean;
+	/** Whether claims whose tests are long are looked up, as by a real node; default: all claims are tested at once. */
+	readonly looksUpLongTests?: boolean;
 	/** Whether it makes PRP tests with proofs; default: Lucas-Lehmer tests. */
 	readonly isProving?: boolean;
 	/** The time between two searches; 0: it never pauses. */
@@ -52,6 +58,9 @@ export interface SimulationDependencies {
 	readonly connections: Connections;
 }
 
+/** Called before the core handles an input. The function that it returns is called afterwards, with the outputs. */
+export type StepObserver = (now: number, input: Input) => (outputs: readonly Output[]) => void;
+
 const EPOCH_MS = 1_790_000_000_000;
 /** After a suspension, the second of the two phases (sockets and timers) follows after this time. */
 const SECOND_PHASE_MS = 0.5;
@@ -60,12 +69,15 @@ const DRAIN_MS = 0.1;
 const TESTS_AT_ONCE = 4;
 /** The time to write the last batch before the process ends. */
 const STOPPED_AFTER_MS = 10;
+/** The time until a real daemon notices that it is done, or that its key is spent. */
+const SUPERVISE_MS = 250;
 /** The default time of a test, as for small exponents on a real engine. With it, nodes that search at different times rarely find the same prime. */
 const DEFAULT_SECONDS_PER_TEST = 0.02;
 
 export class SimulatedDaemon implements Host {
 	readonly port: number;
-	readonly #options: SimulatedDaemonOptions;
+	/** A change takes effect at the next start. */
+	options: SimulatedDaemonOptions;
 	readonly #simulation: SimulationDependencies;
 	/** Counts the starts of the process. */
 	incarnation = 0;
@@ -107,17 +119,24 @@ export class SimulatedDaemon implements Host {
 	onTested: (exponent: number) => void = () => {};
 	/** Called for each message that is sent, with the number of recipients. */
 	onSent: (message: AnyMessage, copies: number) => void = () => {};
+	/** Called at each start. */
+	observe: ((core: Core, options: CoreOptions) => StepObserver) | null = null;
+	/** Whether its tests fail, as when no compute process can start. */
+	isEngineFailing = false;
+	/** It crashes right after it has sent this many more messages, not counting PING and PONG. */
+	sendsUntilCrash = Infinity;
+	#isLeaving = false;
 	#findsPrimes = true;
 	#lastMessageId = 0;
 
 	constructor(options: SimulatedDaemonOptions, simulation: SimulationDependencies) {
 		this.port = options.id;
-		this.#options = options;
+		this.options = options;
 		this.checksInvariants = options.checksInvariants ?? true;
 		this.#simulation = simulation;
 		this.#timer = new Timer(simulation.clock);
 		this.key = keyOf(`node ${options.id}`);
-		this.database = new SimulatedDatabase(simulation.clock, simulation.connections.archive);
+		this.database = new SimulatedDatabase(simulation.clock, () => this.key);
 		simulation.connections.attach(this);
 	}
 
@@ -135,7 +154,7 @@ export class SimulatedDaemon implements Host {
 	}
 
 	secondsPerTest(exponent: number): number {
-		return this.#options.secondsPerTest?.(exponent) ?? DEFAULT_SECONDS_PER_TEST;
+		return this.options.secondsPerTest?.(exponent) ?? DEFAULT_SECONDS_PER_TEST;
 	}
 
 	get isLiar(): boolean {
@@ -148,38 +167,34 @@ export class SimulatedDaemon implements Host {
 
 	up(): void {
 		if (this.isUp) return;
-		const { clock, random } = this.#simulation;
+		const { clock, random, connections } = this.#simulation;
 		this.isUp = true;
 		this.incarnation++;
 		this.#links.clear();
 		this.#unread.clear();
+		this.#isLeaving = false;
 		this.#errorMs = this.clockErrorMs;
 		this.#lastMessageId = Math.max(EPOCH_MS + Math.floor(clock.now), this.#lastMessageId + 1);
-		const { id, peers, advertise } = this.#options;
-		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.#options;
-		const { largestTestable, secondsPerTest = () => DEFAULT_SECONDS_PER_TEST } = this.#options;
-		const timing = { ...TIMING, generateEveryMs: this.#options.generateEveryMs ?? TIMING.generateEveryMs };
-		const range = { key: this.key, from, to, workers, testsAtOnce: TESTS_AT_ONCE * workers, doubleCheck };
-		const { links = DIALLED_LINKS } = this.#options;
-		const options = { id, peers, advertise, links, timing, primeTtl: 2, firstMessageId: this.#lastMessageId, searches: workers > 0 };
-		const core = createCore(
-			{ ...options, search, searchOptions: range },
-			{
-				random: random.next,
-				challenge: () => keyOf(String(random.next())),
-				sign: (text) => signature(this.key, text),
-				hash: hashOf,
-				refutes,
-				secondsPerCheck: () => SECONDS_PER_CHECK,
-				secondsPerTest,
-				shareDone: (exponent) => this.#engine.shareDone(exponent),
-				isFactor,
-			},
-		);
+		const stored = this.database.state;
+		if (whyRetired(stored, this.key) !== null) this.#takeNewKey();
+		const options = this.#coreOptions();
+		const { largestTestable, isProving = false, looksUpLongTests = false } = this.options;
+		const secondsPerTest = (exponent: number): number => this.secondsPerTest(exponent);
+		const core = createCore(options, {
+			random: random.next,
+			challenge: () => keyOf(String(random.next())),
+			sign: (text) => signature(this.key, text),
+			hash: hashOf,
+			refutes,
+			secondsPerCheck: (exponent) => (looksUpLongTests && secondsPerTest(exponent) > MAX_CHECK_SECONDS ? 0 : SECONDS_PER_CHECK),
+			secondsPerTest,
+			shareDone: (exponent) => this.#engine.shareDone(exponent),
+			isFactor,
+		});
 		this.#core = core;
 		const { incarnation } = this;
 		const answer = (input: Input): void => {
-			if (this.incarnation !== incarnation) return;
+			if (this.incarnation !== incarnation || !this.isUp) return;
 			if (input.type === "tested") this.onTested(input.exponent);
 			this.feed(input);
 		};
@@ -188,46 +203,74 @@ export class SimulatedDaemon implements Host {
 		this.#engine = new SimulatedEngine(
 			{
 				largestTestable: this.isIdle ? 0 : largestTestable,
-				workers,
+				workers: options.searchOptions.workers,
 				secondsPerTest: actualSecondsPerTest,
-				isProving: this.#options.isProving ?? false,
+				isProving,
 			},
-			{ clock, random, answer, proofs: this.#proofs, saves: this.#saves },
+			{ clock, random, answer, proofs: this.#proofs, saves: this.#saves, isFailing: () => this.isEngineFailing },
 		);
 		this.#engine.lie = this.lie;
-		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache: this.#simulation.connections.signatureCache });
+		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache: connections.signatureCache });
 		if (!this.#findsPrimes) this.#engine.stopFindingPrimes();
-		const invariants = new Invariants(id, core, {
-			unread: this.#unread,
-			isLiar: (peer) => this.#simulation.connections.isLiar(peer),
-		});
+		const invariants = new Invariants(options, core, { unread: this.#unread, isLiar: (peer) => connections.isLiar(peer) });
+		const observer = this.observe?.(core, options);
+		const handle = (now: number, input: Input): Output[] => {
+			const afterStep = observer?.(now, input);
+			const outputs = core.handle(now, input);
+			if (this.checksInvariants) invariants.check(now, input, outputs);
+			afterStep?.(outputs);
+			if (input.type === "timer") this.#supervise();
+			return outputs;
+		};
 		this.#driver = new Driver(
-			{
-				handle: (now, input) => {
-					const outputs = core.handle(now, input);
-					if (this.checksInvariants) invariants.check(now, input, outputs);
-					return outputs;
-				},
-				timerAt: () => core.timerAt(),
-			},
-			{
-				...this.#dependencies(),
-				observer: { performed: (output) => this.onOutput(output), write: () => {} },
-			},
+			{ handle, timerAt: () => core.timerAt() },
+			{ ...this.#dependencies(), observer: { performed: (output) => this.isUp && this.onOutput(output), write: () => {} } },
 		);
-		this.feed({ type: "start", restored: this.database.open(answer) });
-		this.feed({ type: "restored-records", records: this.database.records() });
-		this.feed({ type: "loaded" });
+		this.database.open(answer);
+		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key) });
+		for (const records of this.database.records()) this.#driver.feed({ type: "restored-records", records });
+		this.#driver.feed({ type: "loaded" });
+	}
+
+	#coreOptions(): CoreOptions {
+		const { id, peers, advertise, links = DIALLED_LINKS, generateEveryMs = TIMING.generateEveryMs, configured } = this.options;
+		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.options;
+		const searchOptions = { key: this.key, from, to, workers, testsAtOnce: TESTS_AT_ONCE * workers, doubleCheck };
+		const timing = { ...TIMING, generateEveryMs };
+		const usual = { id, peers, advertise, links, timing, primeTtl: 2, searches: workers > 0, search, searchOptions };
+		return { ...(configured?.(this.key) ?? usual), firstMessageId: this.#lastMessageId };
+	}
+
+	/** Like the command run: restarts the node if its key is spent, and ends it if it should exit when it is done. */
+	#supervise(): void {
+		const isKeySpent = this.#core.shared?.journals.isKeyUnusable === true;
+		if (this.#isLeaving || !(isKeySpent || (this.options.exitsWhenDone === true && this.#core.isDone))) return;
+		this.#isLeaving = true;
+		const { clock } = this.#simulation;
+		const { incarnation } = this;
+		const isSameRun = (): boolean => this.incarnation === incarnation;
+		clock.after(SUPERVISE_MS, () => {
+			if (!isSameRun() || !this.isUp) return;
+			this.#isLeaving = isKeySpent || this.#core.isDone;
+			if (this.#isLeaving) this.leave();
+			if (isKeySpent) clock.after(2 * STOPPED_AFTER_MS, () => isSameRun() && this.up());
+		});
 	}
 
 	/** Stops in an orderly way: results are written first. */
 	leave(): void {
-		this.feed({ type: "stop" });
+		if (this.isUp) this.#driver.feed({ type: "stop" });
 		const { incarnation } = this;
 		this.#simulation.clock.after(STOPPED_AFTER_MS, () => this.incarnation === incarnation && this.down(true, false));
 	}
 
-	/** Ends the process. It keeps what was written, unless it crashed. isNoticed: whether its peers notice at once. */
+	/** Like leave(), but without the time in which the last messages are sent. */
+	stop(): void {
+		if (this.isUp) this.#driver.feed({ type: "stop" });
+		this.down(true, false);
+	}
+
+	/** Ends the process. isNoticed: whether its peers notice at once. A crash that they do not notice is a power cut. */
 	down(isNoticed: boolean, isCrash = true): void {
 		if (!this.isUp) return;
 		this.#lastMessageId = this.node.base.messageId;
@@ -235,7 +278,7 @@ export class SimulatedDaemon implements Host {
 		this.#timer.cancel();
 		this.#driver.stop();
 		this.#engine.stop(isCrash);
-		if (isCrash) this.database.crash();
+		if (isCrash) this.database.crash({ isPowerCut: !isNoticed });
 		else this.database.close();
 		this.testsBeforeStart += this.#engine.done;
 		this.#simulation.connections.drop(this, isNoticed);
@@ -244,9 +287,13 @@ export class SimulatedDaemon implements Host {
 	/** Restarts it with a new key and an empty database. */
 	changeKey(): void {
 		this.down(true);
-		this.key = keyOf(`node ${this.port}, life ${this.incarnation}`);
+		this.#takeNewKey();
 		this.database.lose();
 		this.up();
+	}
+
+	#takeNewKey(): void {
+		this.key = keyOf(`node ${this.port}, life ${this.incarnation}`);
 	}
 
 	/** Suspends the process. */
@@ -306,8 +353,11 @@ export class SimulatedDaemon implements Host {
 					// An honest node sends only valid messages, so they are parsed only if invariants are checked.
 					const received = this.checksInvariants ? parseMessage(JSON.stringify(message)) : ({ kind: "message", message } as const);
 					for (const { link } of to) connections.send(link, received);
+					if (message.data === null || --this.sendsUntilCrash > 0) return;
+					this.sendsUntilCrash = Infinity;
+					this.down(this.#simulation.random.happens(0.5));
 				},
-				dial: ({ address }) => connections.dial(this, address),
+				dial: ({ address }) => this.isUp && connections.dial(this, address),
 				trust: () => {},
 				credit: () => {},
 				"await-drain": ({ link }) => {
@@ -330,7 +380,7 @@ export class SimulatedDaemon implements Host {
 				"verify-leases": ({ id, leases }) => this.#crypto.verifyLeases(id, leases),
 			},
 			engine: {
-				test: ({ exponent, kind }) => this.#engine.test(exponent, kind),
+				test: ({ exponent, kind }) => this.isUp && this.#engine.test(exponent, kind),
 				cancel: ({ exponent }) => this.#engine.cancel(exponent),
 				check: ({ exponent }) => this.#engine.check(exponent),
 			},
@@ -351,7 +401,7 @@ export class SimulatedDaemon implements Host {
 	#runInPhase(phase: "reading" | "timer", callback: () => void): void {
 		const { clock } = this.#simulation;
 		const { incarnation } = this;
-		const isFirst = (phase === "reading") !== (this.#options.readsLate ?? false);
+		const isFirst = (phase === "reading") !== (this.options.readsLate ?? false);
 		const until = this.#stalledUntil + (isFirst ? 0 : SECOND_PHASE_MS);
 		if (clock.now >= until) return this.isUp ? callback() : undefined;
 		// It may have been suspended again in the meantime.

@@ -12,6 +12,7 @@ import type { TestKind, TestOutcome } from "../../src/search/shared/events.ts";
 
 /** How often a running test is saved, as by a real node. */
 const SAVE_EVERY_MS = 25_000;
+const FAILURE_PAUSE_MS = 1_000;
 /** The average time to check a claim. */
 export const SECONDS_PER_CHECK = 0.15;
 
@@ -32,6 +33,8 @@ export interface SimulatedEngineDependencies {
 	/** How long each unfinished test has run. This survives the end of the process. */
 	readonly saves: Map<number, number>;
 	readonly answer: (input: Input) => void;
+	/** Whether tests fail at the moment. */
+	readonly isFailing: () => boolean;
 }
 
 interface Running {
@@ -73,6 +76,7 @@ export class SimulatedEngine {
 	stop(isCrash: boolean): void {
 		for (const exponent of this.#running.keys()) this.#save(exponent, isCrash ? SAVE_EVERY_MS : 1);
 		this.#running.clear();
+		this.#waiting.clear();
 	}
 
 	/** How much of the test is done, from 0 to 1. */
@@ -118,6 +122,7 @@ export class SimulatedEngine {
 	#end(exponent: number, running: Running, requestedKind: TestKind | undefined): void {
 		if (this.#running.get(exponent) !== running || !this.#completesTests) return;
 		this.#running.delete(exponent);
+		if (this.#dependencies.isFailing()) return this.#fail(exponent);
 		this.#dependencies.saves.delete(exponent);
 		this.done++;
 		const { random, proofs, answer } = this.#dependencies;
@@ -128,7 +133,21 @@ export class SimulatedEngine {
 		this.#startWaiting();
 	}
 
+	/** A real engine reports a failure only after a pause, during which the test keeps its worker. */
+	#fail(exponent: number): void {
+		const { clock, answer, saves } = this.#dependencies;
+		const pausing = { startedAt: clock.now, savedMs: saves.get(exponent) ?? 0 };
+		this.#running.set(exponent, pausing);
+		clock.after(FAILURE_PAUSE_MS, () => {
+			if (this.#running.get(exponent) !== pausing) return;
+			this.#running.delete(exponent);
+			answer({ type: "test-failed", exponent });
+			this.#startWaiting();
+		});
+	}
+
 	#verdict(exponent: number): { readonly verdict: Verdict; readonly outcome: TestOutcome | null } {
+		if (this.#dependencies.isFailing()) return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
 		if (exponent > this.#options.largestTestable) return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
 		const { random } = this.#dependencies;
 		return {

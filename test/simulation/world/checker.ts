@@ -1,0 +1,307 @@
+// The checker: what every run must hold to, whatever its options and faults. It watches one machine
+// through all its starts, and throws at the first step that breaks a promise.
+// - Progress: no test is repeated without end, and every slot of the search is a running test.
+// - A restart changes nothing, and whatever was announced survives even a power cut.
+// - Truth: states agree with the real ones, and no honest key is rejected.
+// - The exercise: exercise-model.ts. ../invariants.ts has the rules for single messages and links.
+// What must hold once the faults have ended is in end-state.ts.
+import { strict as assert } from "node:assert";
+import type { Core } from "../../../src/node/core.ts";
+import type { CoreOptions } from "../../../src/node/create-core.ts";
+import type { Input, Output } from "../../../src/node/events.ts";
+import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
+import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
+import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+import { OWN } from "../../../src/search/shared/trust.ts";
+import { prpResidueOf, residueOf } from "../residues.ts";
+import type { SimulatedDaemon } from "../simulated-daemon.ts";
+import { factorOf, refutes } from "../small-factors.ts";
+import { ExerciseModel } from "./exercise-model.ts";
+
+/** What the checkers of all machines know about their world. */
+export class Facts {
+	/** The exponents whose states are checked. */
+	readonly exponents: readonly number[];
+	/** The keys that have done something for which they may be rejected. */
+	readonly guiltyKeys = new Set<string>();
+	/** The keys whose databases were lost. Only their journals may fork. */
+	readonly lostKeys = new Set<string>();
+	/** The primes that a node has found, or that an odd peer has put into a journal. */
+	readonly claimedPrimes = new Set<number>();
+	/** The exponents for which an engine has returned a wrong residue. */
+	readonly miscomputed = new Set<number>();
+	readonly testedBy = new Map<number, Set<Checker>>();
+
+	constructor(exponents: readonly number[]) {
+		this.exponents = exponents;
+	}
+}
+
+const MAX_TESTS_PER_EXPONENT = 3;
+/** The promise of docs/SEARCH.md, section 4. */
+const TRUSTED_KEYS = { free: 16, perCheck: 32 };
+/** The credit for a prime may move, but not there and back within this time. */
+const MIN_CREDIT_MS = 2_000;
+
+/** What a node knows, in a form that can be compared. */
+interface Memory {
+	/** The options on which the rest depends. */
+	readonly setting: string;
+	readonly knowledge: object;
+	readonly isAtLimit?: true;
+}
+
+export class Checker {
+	readonly daemon: SimulatedDaemon;
+	readonly #facts: Facts;
+	/** What the node knew at its last stop, if that was orderly. */
+	#memory: Memory | null = null;
+	/** What it has sent to others since its database was last lost. */
+	#announced = { losses: 0, key: "", seq: 0, primes: new Set<number>() };
+	/** The exponents for which it has repeated another key's test. */
+	readonly #checked = new Set<number>();
+	/** The rest describes the current run. */
+	options!: CoreOptions;
+	wasReset = false;
+	testsDone = 0;
+	#core!: Core;
+	#hasHadLink = false;
+	/** The tests that the engine has not answered yet, and the same for claims. */
+	readonly #tests = new Set<number>();
+	readonly #claimTests = new Set<number>();
+	readonly #timesTested = new Map<number, number>();
+	readonly #everTested = new Set<number>();
+	readonly #found = new Set<number>();
+	/** For each prime, the finder before the latest change, and the time of that change. */
+	readonly #credits = new Map<number, { readonly finder: number; readonly previous: number | null; readonly at: number }>();
+
+	constructor(daemon: SimulatedDaemon, facts: Facts) {
+		this.daemon = daemon;
+		this.#facts = facts;
+		daemon.onSent = (message) => this.#onSent(message);
+		daemon.observe = (core, options) => {
+			this.#onStart(core, options);
+			const model = new ExerciseModel(options, core.node);
+			return (now, input) => {
+				const mayFind = this.#beforeStep(input);
+				return (outputs) => {
+					model.step(now, input, outputs);
+					this.#afterStep(now, input, outputs, mayFind);
+				};
+			};
+		};
+	}
+
+	#onStart(core: Core, options: CoreOptions): void {
+		const { database, key } = this.daemon;
+		const isKeyChanged = key !== this.#announced.key;
+		if (database.losses !== this.#announced.losses) this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
+		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
+		this.#hasHadLink = false;
+		this.#core = core;
+		this.options = options;
+		this.wasReset = false;
+		this.testsDone = 0;
+		for (const collection of [this.#tests, this.#claimTests, this.#timesTested, this.#everTested, this.#found, this.#credits])
+			collection.clear();
+	}
+
+	/** Stops the node in an orderly way. With room on the disk, its next start must find everything as it is now. */
+	stop(): void {
+		const { daemon } = this;
+		if (!daemon.isUp) return;
+		daemon.sendsUntilCrash = Infinity;
+		daemon.stop();
+		this.#memory = daemon.database.isFull ? null : this.#remember();
+	}
+
+	/** Returns whether this step may lead to a find, which the check of another key's claim must not. */
+	#beforeStep(input: Input): boolean {
+		if (input.type !== "tested" && input.type !== "verdict" && input.type !== "proof-checked") return true;
+		const { shared } = this.#core;
+		const { exponent } = input;
+		// A test of the same exponent on another machine counts too, since its result may be stored first.
+		const machines = this.#facts.testedBy.get(exponent) ?? new Set();
+		this.#facts.testedBy.set(exponent, machines.add(this));
+		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true) this.#checked.add(exponent);
+		for (const machine of machines.size > 1 ? machines : []) machine.#checked.add(exponent);
+		const isCheck = input.type !== "tested" || shared?.tests.isCheck(exponent) === true;
+		return !isCheck || shared?.evidence.claimantOf(exponent) === undefined;
+	}
+
+	#afterStep(now: number, input: Input, outputs: readonly Output[], mayFind: boolean): void {
+		if (input.type === "tested") this.#onTested(input.exponent);
+		if (input.type === "tested" || input.type === "test-failed") this.#tests.delete(input.exponent);
+		if (input.type === "verdict") this.#claimTests.delete(input.exponent);
+		if (input.type === "reset") this.#onReset();
+		// A node that searches alone starts again at its last prime whenever it was interrupted, and so does the search of the small exponents.
+		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed")
+			for (const exponent of this.#timesTested.keys())
+				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
+		for (const output of outputs) {
+			if (output.type === "test") this.#onTestStarted(output.exponent);
+			else if (output.type === "cancel") this.#tests.delete(output.exponent);
+			else if (output.type === "check") this.#claimTests.add(output.exponent);
+			else if (output.type === "record") this.#onCredit(now, output.exponent, output.finder);
+			else if (output.type === "event") this.#onEvent(output, mayFind);
+		}
+		const { shared } = this.#core;
+		if (input.type === "loaded") this.#checkRestart();
+		if (shared === null || input.type !== "timer") return;
+		let running = this.#claimTests.size;
+		for (const exponent of this.#tests) if (exponent >= MIN_SHARED_EXPONENT) running++;
+		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
+	}
+
+	#onReset(): void {
+		this.wasReset = true;
+		this.#found.clear();
+		this.#credits.clear();
+	}
+
+	// Progress
+
+	#onTestStarted(exponent: number): void {
+		assert(this.options.searchOptions.workers > 0, "a node without workers runs a test");
+		assert(exponent <= LARGEST_EXPONENT && isPrime(exponent), `the engine cannot test the exponent ${exponent}`);
+		assert(!this.#tests.has(exponent), `${exponent} is tested twice at the same time`);
+		this.#tests.add(exponent);
+		const { testsAtOnce } = this.options.searchOptions;
+		assert(this.#tests.size <= testsAtOnce + this.options.searchOptions.workers, `${this.#tests.size} tests are requested at once`);
+	}
+
+	#onTested(exponent: number): void {
+		if (!this.#tests.has(exponent)) return;
+		this.testsDone++;
+		this.#everTested.add(exponent);
+		// Tests that ran ahead of a prime are thrown away by a search in order.
+		const isInOrder = this.#core.shared === null || exponent < MIN_SHARED_EXPONENT;
+		if (isInOrder && isKnownMersenne(exponent))
+			for (const other of this.#timesTested.keys()) if (other > exponent) this.#timesTested.delete(other);
+		const times = (this.#timesTested.get(exponent) ?? 0) + 1;
+		this.#timesTested.set(exponent, times);
+		assert(times <= MAX_TESTS_PER_EXPONENT, `${exponent} was tested ${times} times`);
+	}
+
+	get isTesting(): boolean {
+		return this.#tests.size + this.#claimTests.size > 0;
+	}
+
+	// A restart changes nothing
+
+	#onSent(message: AnyMessage): void {
+		const announced = this.#announced;
+		if (message.msg_type === "PRIME" && message.msg_originator === this.options.id && message.data > 2) announced.primes.add(message.data);
+		if (message.msg_type !== "HAVE") return;
+		for (const [key, seq] of message.data.heads)
+			if (key === announced.key && !this.#facts.lostKeys.has(key)) announced.seq = Math.max(announced.seq, seq);
+	}
+
+	#checkRestart(): void {
+		const { node, shared } = this.#core;
+		const { seq, primes } = this.#announced;
+		for (const exponent of primes)
+			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
+		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
+		const [before, after] = [this.#memory, this.#remember()];
+		if (before?.setting === after.setting && before.isAtLimit !== true) assert.deepEqual(after.knowledge, before.knowledge);
+		this.#memory = null;
+		this.checkTruth();
+	}
+
+	#remember(): Memory {
+		const { node, shared } = this.#core;
+		const { exponent, finder } = node.base.primes.largest;
+		const setting = [
+			this.daemon.database.losses,
+			this.daemon.key,
+			shared === null,
+			this.options.searchOptions.workers === 0,
+			this.wasReset,
+		].join();
+		if (shared === null) return { setting, knowledge: { exponent, finder } };
+		const { knowledge, trust } = shared.evidence;
+		const keysOf = (numbers: readonly number[]): string[] => {
+			const journals = numbers.map((number) => shared.journals.table.get(number));
+			return journals.map(({ key }) => key).sort();
+		};
+		const states = this.#facts.exponents.filter((each) => each >= MIN_SHARED_EXPONENT).map((each) => `${each} ${knowledge.state(each)}`);
+		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check only after a restart.
+		if (trust.trustedKeys.length >= TRUSTED_KEYS.free) return { setting, knowledge: { exponent, finder }, isAtLimit: true };
+		return { setting, knowledge: { exponent, finder, states, trusted: keysOf(trust.trustedKeys), rejected: keysOf(trust.rejectedKeys) } };
+	}
+
+	// Truth
+
+	#onEvent(output: Extract<Output, { readonly type: "event" }>, mayFind: boolean): void {
+		const { guiltyKeys, lostKeys, claimedPrimes } = this.#facts;
+		switch (output.event) {
+			case "prime-found": {
+				const { exponent } = output.facts;
+				assert(mayFind, `announced ${exponent}, which it had only checked`);
+				assert(!this.#found.has(exponent), `announced ${exponent} twice`);
+				this.#found.add(exponent);
+				return void claimedPrimes.add(exponent);
+			}
+			case "own-journal-forked":
+				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
+			case "key-wrong": {
+				const { key, fault } = output.facts;
+				return assert((fault === "two-histories" ? lostKeys : guiltyKeys).has(key), `rejected an honest key for ${fault}`);
+			}
+			case "key-known": {
+				const { length } = this.#core.shared!.evidence.trust.trustedKeys;
+				return assert(
+					length <= TRUSTED_KEYS.free + TRUSTED_KEYS.perCheck * this.#checked.size,
+					`trusts ${length} keys after ${this.#checked.size} checks`,
+				);
+			}
+			case "range-settled":
+				return this.#core.shared === null ? this.#checkRangeTested(output.facts) : this.checkTruth();
+			case "link-opened":
+				return void (this.#hasHadLink = true);
+			case "first-fault":
+				return assert(output.facts.peer === null || output.facts.peer > 8_000, `an honest peer is blamed for ${output.facts.code}`);
+			default:
+				return;
+		}
+	}
+
+	#onCredit(now: number, exponent: number, finder: number): void {
+		const last = this.#credits.get(exponent);
+		if (last?.finder === finder) return;
+		assert(last?.previous !== finder || now - last.at >= MIN_CREDIT_MS, `the credit for ${exponent} went back to ${finder} at once`);
+		this.#credits.set(exponent, { finder, previous: last?.finder ?? null, at: now });
+	}
+
+	/** A node that searches alone has tested its range, apart from what lies below a prime of the range that a peer has announced. */
+	#checkRangeTested({ from, to }: { readonly from: number; readonly to: number }): void {
+		const { primes } = this.#core.node.base;
+		const skippedTo = primes.testedUpTo <= to && this.#hasHadLink ? primes.testedUpTo : 2;
+		for (const exponent of candidatesAbove(Math.max(from - 1, skippedTo))) {
+			if (exponent > to) return;
+			assert(this.#everTested.has(exponent), `the range is reported as done, but ${exponent} was not tested`);
+		}
+	}
+
+	/** A state may be false only through the false residue of a key that the node trusts. */
+	checkTruth(): void {
+		const { shared } = this.#core;
+		if (shared === null) return;
+		for (const exponent of this.#facts.exponents) {
+			const state = shared.evidence.knowledge.state(exponent);
+			if (state === "factored") assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
+			if (state === "open" || state === "disputed" || state === "factored" || isMisled(shared, exponent)) continue;
+			assert.equal(state === "prime", isKnownMersenne(exponent), `M${exponent} has the state ${state}`);
+			const hasTrustedResult = shared.evidence.knowledge.records(exponent).some(({ key }) => shared.evidence.trust.isTrusted(key));
+			assert(exponent < MIN_SHARED_EXPONENT || hasTrustedResult, `M${exponent} has the state ${state} without a trusted result`);
+		}
+	}
+}
+
+/** Whether a key that the node trusts, which may be its own, has a false residue for the exponent. */
+export function isMisled({ evidence }: SharedSearch, exponent: number): boolean {
+	const residues = evidence.knowledge.records(exponent).filter(({ key, res64 }) => res64 !== null && evidence.trust.isTrusted(key));
+	return residues.some(({ kind, res64 }) => res64 !== (kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent)));
+}

@@ -1,0 +1,55 @@
+// What must be true in the end, once all faults have stopped: the liveness half of the checker.
+import { isKnownMersenne } from "../../../src/search/exponents.ts";
+import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { type Checker, type Facts, isMisled } from "./checker.ts";
+
+/** A node without an end to its range has to finish this many tests. */
+const MIN_TESTS = 2;
+
+/** Describes what the node has not achieved yet; null if nothing is missing. `testsBefore`: how many tests it had done when the faults ended. */
+export function missingWork(checker: Checker, facts: Facts, testsBefore: number): string | null {
+	const { daemon, options, wasReset } = checker;
+	const { core } = daemon;
+	const { shared, node } = core;
+	const { from, to, workers } = options.searchOptions;
+	if (workers === 0) return null;
+	if (to === null) {
+		const isSmallDone = shared === null || shared.small.isDone;
+		return isSmallDone && checker.testsDone >= testsBefore + MIN_TESTS ? null : "its search makes no progress";
+	}
+	if (daemon.isUp && (shared === null ? !core.isDone : !shared.isFinished)) return "its range is not done";
+	if (daemon.isUp && daemon.options.exitsWhenDone === true) return "it does not exit";
+	if (daemon.isUp && checker.isTesting) return "it is still testing";
+	for (const exponent of facts.exponents) {
+		if (exponent < from || exponent > to || facts.miscomputed.has(exponent)) continue;
+		if (shared !== null && !shared.evidence.isResolved(exponent)) return `M${exponent} is not resolved`;
+		if (!isKnownMersenne(exponent) || (shared !== null && isMisled(shared, exponent))) continue;
+		const { largest } = node.base.primes;
+		// A node that has exited may have left before the PRIME arrived, and a reset forgets the primes on purpose.
+		if (!daemon.isUp || wasReset) continue;
+		const isShort = daemon.secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS;
+		if (isShort && shared !== null && exponent >= MIN_SHARED_EXPONENT && !shared.evidence.isTestedHere(exponent))
+			return `it has not tested the prime ${exponent} itself`;
+		if (isShort && largest.exponent < exponent) return `it does not show the prime ${exponent}`;
+		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent))
+			return `nobody announced the prime ${exponent}`;
+	}
+	return null;
+}
+
+/** Describes what is wrong between two running nodes; null if nothing is. */
+export function disagreement(one: Checker, other: Checker, isConfigured: boolean): string | null {
+	const [a, b] = [one.daemon.core, other.daemon.core];
+	const link = a.node.links.linkTo(other.daemon.port);
+	if (link === undefined) return isConfigured ? "it has no link to its configured peer" : null;
+	if (link.standby !== null) return "it has two links to its peer";
+	const [own, theirs] = [a.node.base.primes.largest, b.node.base.primes.largest];
+	const isSettled = one.options.searchOptions.to !== null && other.options.searchOptions.to !== null;
+	if (isSettled && own.exponent < theirs.exponent) return `it lacks the prime ${theirs.exponent} of its peer`;
+	if (a.shared === null || b.shared === null) return null;
+	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
+	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) return "it leaves its peer out of the search";
+	const journal = a.shared.journals.table.find(other.daemon.key);
+	const isBehind = journal?.trust !== "rejected" && (journal?.seq ?? 0) < b.shared.journals.table.own.seq;
+	return isSettled && isBehind ? "it lacks batches of its peer" : null;
+}

@@ -1,0 +1,131 @@
+// A peer that visits one node for a few seconds. Everything that it sends is well-formed and
+// signed, but extreme: exponents at the edges, false and useless results, chains of keys.
+import { type Batch, batchText } from "../../../src/search/batch.ts";
+import { dividesMersenne, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
+import { MAX_HEADS_PER_MESSAGE } from "../../../src/search/limits.ts";
+import { headOf, SHARED_VERSION } from "../../../src/search/payloads.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import type { LinkOpened } from "../../../src/protocol/events.ts";
+import { parseMessage, type Received } from "../../../src/protocol/messages/parse.ts";
+import type { SeededRandom } from "../../../src/simulation/random.ts";
+import type { Host } from "../connections.ts";
+import { falseResidue } from "../residues.ts";
+import { hashOf, keyOf, signature } from "../simulated-crypto.ts";
+import type { SimulationDependencies } from "../simulated-daemon.ts";
+
+export interface Visit {
+	readonly port: number;
+	readonly victim: string;
+	/** The exponents that the world searches, and the primes among them. */
+	readonly exponents: readonly number[];
+	readonly primes: readonly number[];
+	/** The results that the victim has published. */
+	readonly published: readonly WireRecord[];
+	/** The addresses of the world's nodes. */
+	readonly addresses: readonly string[];
+}
+
+/** Exponents that are too small to share, not prime, refuted by the quick check, or far beyond any range. */
+const EDGE_EXPONENTS = [3, 4, 11, 101, 1_277, 1_301, 2_203, 4_093, 4_096, 4_099, 4_211, 65_535, 1_000_000, 1_000_003, LARGEST_EXPONENT];
+const PRIME_RESIDUE = "0".repeat(16);
+
+export class OddPeer implements Host {
+	readonly port: number;
+	readonly incarnation = 1;
+	readonly isLiar = true;
+	isUp = true;
+	openLinks = 0;
+	/** The one batch of each of its keys. */
+	readonly batches = new Map<string, Batch>();
+	readonly #visit: Visit;
+	readonly #simulation: SimulationDependencies;
+	#messageId = 0;
+
+	constructor(visit: Visit, simulation: SimulationDependencies) {
+		this.port = visit.port;
+		this.#visit = visit;
+		this.#simulation = simulation;
+		const { clock, connections, random } = simulation;
+		if (random.happens(0.2)) this.#addChain(random.pick([3, 30, 60]));
+		else for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
+		connections.attach(this);
+		connections.dial(this, visit.victim);
+		clock.after(random.between(2_000, 9_000), () => {
+			this.isUp = false;
+			connections.drop(this, true);
+		});
+	}
+
+	opened({ link }: LinkOpened): void {
+		const { random } = this.#simulation;
+		this.#send(link, "PING", null);
+		if (random.happens(0.5)) this.#send(link, "PRIME", 2, { msg_originator_addr: random.pick(this.#visit.addresses) });
+		const heads = [...this.batches.values()].map((batch) => headOf(batch.key, 1, hashOf(batchText(batch))));
+		while (heads.length > 0)
+			this.#send(link, "HAVE", { heads: heads.splice(0, MAX_HEADS_PER_MESSAGE), forks: [], version: SHARED_VERSION });
+	}
+
+	received(link: number, received: Received): void {
+		if (received.kind !== "message" || received.message.msg_type !== "WANT") return;
+		const batches = received.message.data.flatMap(([key]) => this.batches.get(key) ?? []);
+		if (batches.length > 0) this.#send(link, "RESULT", batches);
+	}
+
+	dialFailed(): void {
+		// The visit is over.
+	}
+
+	closed(): void {
+		// The visit is over.
+	}
+
+	#drawRecords(random: SeededRandom): WireRecord[] {
+		const { exponents, primes } = this.#visit;
+		const pool = random.pick([EDGE_EXPONENTS, exponents, primes, [...EDGE_EXPONENTS, ...exponents, ...primes]]);
+		const kinds = Object.values(RECORDS).filter(() => random.happens(0.3));
+		const draw = (): WireRecord => random.pick(kinds.length > 0 ? kinds : [RECORDS.falseResidue])(Math.max(3, random.pick(pool)), random);
+		return Array.from({ length: random.pick([1, 2, 8, 30]) }, draw);
+	}
+
+	/** Each key agrees with the next about three exponents that need no test. The first also copies results of the victim. */
+	#addChain(length: number): void {
+		const three = (index: number): WireRecord[] => [0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
+		const copied = this.#visit.published.filter(([, kind]) => kind === "L" || kind === "R").slice(0, 4);
+		this.#addJournal([...copied, ...three(0)]);
+		for (let index = 0; index < length; index++) this.#addJournal([...three(index), ...three(index + 1)]);
+	}
+
+	#addJournal(records: readonly WireRecord[]): void {
+		const key = keyOf(`odd ${this.port} ${this.batches.size}`);
+		const unsigned = { key, seq: 1, prev: "", time: 1, records };
+		this.batches.set(key, { ...unsigned, sig: signature(key, batchText(unsigned)) });
+	}
+
+	#send(link: number, msg_type: string, data: unknown, more: object = {}): void {
+		const ids = { msg_id: ++this.#messageId, msg_forwarder: this.port, msg_originator: this.port };
+		this.#simulation.connections.send(link, parseMessage(JSON.stringify({ msg_type, ...ids, ttl: 0, data, ...more })));
+	}
+}
+
+const RECORDS = {
+	falseResidue: (exponent, random) => [exponent, random.pick(["L", "R"]), falseResidue(exponent, random), 1],
+	prime: (exponent) => [exponent, "L", PRIME_RESIDUE, 0],
+	falseFactor: (exponent) => [exponent, "F", String(2 * 1_000_003 * exponent + 1)],
+	falseList: (exponent) => [exponent, "K", exponent, "0 1000003"],
+	listBeyond32Bits,
+	claimedProofCheck: (exponent, random) => [exponent, "V", falseResidue(exponent, random)],
+	missingProof: (exponent) => [exponent, "P", 5, 6 * Math.ceil(exponent / 8) + 60, hashOf("no such file")],
+	finder: (exponent) => [exponent, "C", keyOf("nobody")],
+	unknownKind: (exponent) => [exponent, "Z", 2 ** 53 - 1, ""],
+} satisfies Readonly<Record<string, (exponent: number, random: SeededRandom) => WireRecord>>;
+
+const listsBeyond32Bits = new Map<number, WireRecord>();
+
+/** A list with a true factor for an exponent that equals the given one in its lowest 32 bits, if that is odd. */
+function listBeyond32Bits(exponent: number): WireRecord {
+	for (let large = (exponent | 1) + 2 ** 32; !listsBeyond32Bits.has(exponent); large += 2 ** 32) {
+		const k = [1, 3, 4, 5, 7, 8].find((each) => dividesMersenne(large, String(2n * BigInt(each) * BigInt(large) + 1n)));
+		if (k !== undefined) listsBeyond32Bits.set(exponent, [11, "K", large, `0 1 ${(large - 11) / 2} ${k}`]);
+	}
+	return listsBeyond32Bits.get(exponent)!;
+}
