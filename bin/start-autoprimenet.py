@@ -194,6 +194,9 @@ except ImportError:
 signal.signal(signal.SIGINT, signal.SIG_IGN)
 threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
+# With --upload-proofs, AutoPrimeNet uploads without registering the machine first. Its first ordinary run does nothing but that.
+if "--upload-proofs" in OPTIONS and not was_registered:
+    OPTIONS = [each for each in OPTIONS if each != "--upload-proofs"] + ["--timeout", "0"]
 sys.argv = [PROGRAM, "--config-file", write_settings()] + FIXED_OPTIONS + OPTIONS
 code = 0
 try:

@@ -5,16 +5,16 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
-import { type Config, flagOption, optionGroup } from "../config/reading.ts";
+import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { shortKey } from "../daemon/reports/log-lines.ts";
-import { gimpsRecordResult } from "../gimps/result.ts";
+import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
-import type { ResultRecord } from "../search/record.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
 import { DatabaseReader, type BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
+import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 import { CommandError } from "./shutdown.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
@@ -30,20 +30,27 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 /** Printed if there are no results, since a node publishes none for these exponents. */
 const NOT_STORED = `exponents below ${MIN_SHARED_EXPONENT}, and those with a very small factor, are not stored`;
 
-export const resultsCommand = defineCommand(RESULTS_OPTIONS, {
-	command: "results",
-	describe: "Print the results that a node has stored, as GIMPS JSON lines",
-	builder: (yargs) =>
-		yargs
-			.example("$0 results --port 5001", "print the results of the whole network that this node has stored")
-			.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"),
-	handler: async (config, argv) => {
-		checkRange(config);
-		// The port has a default, so `config` does not show whether the user gave one.
-		const isNodeSpecified = "port" in argv || config.id !== null;
-		await print(config, findDatabaseFolder(config, isNodeSpecified));
+export const resultsCommand = defineCommand(
+	{ ...RESULTS_OPTIONS, ...EXPORT_OPTIONS },
+	{
+		command: "results",
+		describe: "Print the results that a node has stored, as GIMPS JSON lines",
+		builder: (yargs) =>
+			yargs
+				.example("$0 results --port 5001", "print the results of the whole network that this node has stored")
+				.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range")
+				.example("$0 results --export for-gimps --primenet --user NAME", "send the node's own results and proofs to GIMPS"),
+		handler: async (config, argv) => {
+			checkRange(config);
+			// The port has a default, so `config` does not show whether the user gave one.
+			const isNodeSpecified = "port" in argv || config.id !== null;
+			if (config.export === null && "primenet" in argv) throw new UsageError("--primenet needs --export: give a folder for the results");
+			if (config.export !== null && config.all) throw new UsageError("--export takes only the node's own results: leave out --all");
+			const folder = findDatabaseFolder(config, isNodeSpecified);
+			await (config.export === null ? print(config, folder) : exportForGimps(folder, config.export, config));
+		},
 	},
-});
+);
 
 async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Promise<void> {
 	const { from, to } = config;
@@ -120,7 +127,6 @@ function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: Exclus
 
 /** Returns the results in a batch that belong to the range. With a key (--mine), imported factors and verified proofs are left out: others computed them. */
 function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange) {
-	const isComputedByOthers = (record: ResultRecord): boolean => (record.kind === "factor" ? record.isListed : record.isByProof) === true;
 	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);
 	return key === undefined ? inRange : inRange.filter((record) => !isComputedByOthers(record));
 }

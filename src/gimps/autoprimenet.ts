@@ -7,11 +7,11 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
+import { readOutputLines } from "../platform/output-lines.ts";
 import { VERSION } from "../platform/version.ts";
 
 const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
@@ -87,13 +87,22 @@ export class AutoPrimeNet {
 	}
 
 	/** Sends all results and fetches work, once. Returns whether that succeeded. Rejects with EngineError if the options are wrong. */
-	async exchange(): Promise<boolean> {
+	exchange(): Promise<boolean> {
+		return this.#runUntilDone("--timeout", "0");
+	}
+
+	/** Like exchange(), but fetches no work. */
+	upload(): Promise<boolean> {
+		return this.#runUntilDone("--upload-proofs");
+	}
+
+	async #runUntilDone(...args: readonly string[]): Promise<boolean> {
 		this.#stopped = new AbortController();
 		const { signal } = this.#stopped;
 		const delays = [...RETRY_DELAYS_SECONDS];
 		for (;;) {
 			this.#needsRetry = false;
-			const code = await this.run(0, "--timeout", "0");
+			const code = await this.run(0, ...args);
 			if (code === 0 && !this.#needsRetry) return true;
 			if (signal.aborted) return false;
 			if (code === EXIT_ONLY_REGISTERED) continue;
@@ -110,7 +119,7 @@ export class AutoPrimeNet {
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
 		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
 		for (const stream of [child.stdout, child.stderr])
-			createInterface(stream).on("line", (line) => {
+			readOutputLines(stream, (line) => {
 				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;
 				this.#needsRetry ||= RETRYABLE_ERROR.test(line);
 				log(line);

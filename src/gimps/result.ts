@@ -85,7 +85,7 @@ export function gimpsCertificate(certificate: Certificate, options: GimpsResultO
 	};
 }
 
-function proofFields({ version, power, hashSize, md5 }: ProofSummary): GimpsResult {
+function proofFields({ version, power, hashSize, md5 }: Omit<ProofSummary, "file">): GimpsResult {
 	return { version, power, hashsize: hashSize, md5 };
 }
 
@@ -123,12 +123,20 @@ function withChecksum(line: GimpsResult): GimpsResult {
 	return { ...line, checksum: { version: 1, checksum: toHex32(crc32(text)) } };
 }
 
+/** True for a factor from an imported list, and for a residue from the check of another node's proof. */
+export function isComputedByOthers(record: ResultRecord): boolean {
+	return (record.kind === "factor" ? record.isListed : record.isByProof) === true;
+}
+
 /** Formats a result from a node's database, which stores fewer details than the engine reports. */
-export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOptions): GimpsResult {
+export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOptions, proof?: Omit<ProofSummary, "file">): GimpsResult {
 	const { exponent } = record;
 	if (record.kind === "factor") {
-		const worktype = record.b1 === undefined ? "TF" : "P-1";
-		return { status: "F", exponent, worktype, b1: record.b1, factors: [record.factor], ...commonFields(options) };
+		const { factor, b1 } = record;
+		if (b1 !== undefined) return { status: "F", exponent, worktype: "P-1", b1, factors: [factor], ...commonFields(options) };
+		// The range that was searched is not stored, so the line claims only a part of the factor's own bit level.
+		const bits = BigInt(factor).toString(2).length;
+		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}
 	const { kind, res64, shift, isByProof } = record;
 	const isPrp = kind === "PRP";
@@ -141,7 +149,7 @@ export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOpti
 		res64,
 		"residue-type": isPrp ? 1 : undefined,
 		"shift-count": isByProof === true ? undefined : shift,
-		...commonFields(options),
+		...commonFields(options, proof && { proof: proofFields(proof) }),
 	};
 }
 

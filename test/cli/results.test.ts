@@ -1,10 +1,12 @@
 // The command results, on databases that a daemon has closed or still writes to.
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { JournalMaker } from "../storage/journal-maker.ts";
+import type { Batch } from "../../src/search/batch.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 
@@ -119,6 +121,49 @@ describe("gimps-node results", () => {
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
+	});
+
+	it("with --export adds each own result and its proof to a folder once", async () => {
+		const node = join(folder, "node-5001");
+		const out = join(folder, "for-gimps");
+		const proof = Buffer.alloc(2 * 1_251 + 50, "a proof");
+		const proofHash = hash("sha256", proof, "base64url");
+		mkdirSync(join(node, "proofs"));
+		writeFileSync(join(node, "proofs", `${proofHash}.proof`), proof);
+		const publish = (records: Batch["records"]): Promise<void> => {
+			const { publicKey: key } = openIdentity({ folder: node, onReport: unexpected });
+			return database.write({
+				batches: [{ batch: { key, seq: 1, prev: "", time: 1_800_000_000, records, sig: "-".repeat(86) }, hash: key }],
+			});
+		};
+		await publish([
+			[9_973, "L", "00000000000000EE", 0],
+			[10_007, "R", "00000000000000AB", 3],
+			[10_007, "P", 1, proof.length, proofHash],
+		]);
+		renameSync(join(node, "identity.pem"), join(node, "identity.pem.forked-2027"));
+		await publish([
+			[10_009, "F", "1234567"],
+			[10_037, "R", "00000000000000CD", 3],
+			[10_037, "P", 1, proof.length, "x".repeat(43)],
+			[10_061, "V", "00000000000000CD"],
+		]);
+		await database.write({ batches: [one.batch([[10_067, "F", "1234567"]])] });
+		const first = await results("--data-dir", folder, "--export", out, "--user", "me");
+		expect(first.stderr).toMatch(/^M10037: .* no proof\nadded 3 results and 1 proof/);
+		const written = readFileSync(join(out, "results.json.txt"), "utf8");
+		expect(JSON.parse(`[${written.trim().split("\n").join()}]`)).toMatchObject([
+			{ exponent: 10_007, user: "me", proof: { version: 2, power: 1, hashsize: 64, md5: hash("md5", proof) } },
+			{ exponent: 10_009, worktype: "TF", bitlo: 20, bithi: 21, rangecomplete: false, checksum: { version: 1 } },
+			{ exponent: 10_037 },
+		]);
+		expect(readFileSync(join(out, "proof", "10007-1.proof"))).toEqual(proof);
+		// AutoPrimeNet deletes a proof after its upload.
+		rmSync(join(out, "proof", "10007-1.proof"));
+		expect((await results("--data-dir", folder, "--export", out)).stderr).toContain("added 0 results and 0 proofs");
+		expect([readFileSync(join(out, "results.json.txt"), "utf8"), readdirSync(join(out, "proof"))]).toEqual([written, []]);
+		const refused = await results("--data-dir", folder, "--export", join(out, "results.json.txt"));
+		expect([(await refused.ended).code, refused.stderr]).toEqual([1, expect.stringMatching(/^gimps-node: --export: [^\n]*\n$/)]);
 	});
 
 	it("prints one line that explains why there are no results", async () => {

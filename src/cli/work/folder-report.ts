@@ -1,10 +1,11 @@
 // The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the files in the folder, so it also works while
 // `gimps-node work` is not running.
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { UsageError } from "../../config/reading.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
+import { countUnsent } from "../../gimps/export-folder.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
@@ -30,9 +31,6 @@ export function workReport(folder: string, isJson: boolean): string {
 	const results = read("results.json.txt").split("\n").filter(Boolean);
 	// The status of a result is P for a prime, and F if a factor was found.
 	const withStatus = (letter: string): string[] => results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
-	// AutoPrimeNet lists the results that it has uploaded in this file.
-	const sent = new Set(read("results_sent.txt").split("\n"));
-	const proofs = attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof"));
 	const report = {
 		running,
 		paused: running ? status.paused : null,
@@ -42,7 +40,7 @@ export function workReport(folder: string, isJson: boolean): string {
 		results: results.length,
 		primes: [...new Set(withStatus("P").flatMap((line) => /"exponent":\s*(\d+)/.exec(line)?.[1] ?? []))],
 		factored: withStatus("F").length,
-		unsent: { results: results.filter((line) => !sent.has(line)).length, proofs: proofs.length },
+		unsent: countUnsent(folder),
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
 

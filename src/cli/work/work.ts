@@ -1,6 +1,5 @@
 // The command work: does the assignments that GIMPS's server hands out, which are lines in a folder's worktodo.txt. Results go to results.json.txt and to
 // stdout. With --primenet, the program AutoPrimeNet fetches assignments and uploads results. Ctrl-C saves the work, and the same command resumes it.
-import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
 import type { Engine, ProofOptions } from "../../engine/engine.ts";
@@ -14,6 +13,7 @@ import { defineCommand } from "../command.ts";
 import { CommandError, ignoreOutputErrors } from "../shutdown.ts";
 import { chooseProof } from "../proof-choice.ts";
 import { withEngine } from "../with-engine.ts";
+import { type Credit, creditFor } from "./credit.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
@@ -23,12 +23,9 @@ import { workProgress, type WorkProgress } from "./work-progress.ts";
 
 /** GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which `gimps-node verify` can check. */
 const MIN_ACCEPTED_POWER = 5;
-/** The longest name of a user or computer on GIMPS's server. */
-const MAX_NAME_LENGTH = 20;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
-type Credit = Readonly<Record<"user" | "computer", string | undefined>>;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
@@ -45,7 +42,7 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		// The work continues if the program that reads its output exits.
 		ignoreOutputErrors();
 		const progress = workProgress({ workers: config.workers, stream: process.stderr });
-		const credit = { user: creditedName("user", config, progress.log), computer: creditedName("computer", config, progress.log) };
+		const credit = creditFor(config, progress.log);
 		const { workers, threads, nice, memory } = config;
 		const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
 		/** Undefined if the user interrupted the work. */
@@ -145,18 +142,6 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 		process.off("SIGUSR1", pauses.toggle);
 		await client?.stop();
 	}
-}
-
-/** The name to credit with results, shortened if it is too long for GIMPS's server. */
-function creditedName(option: "user" | "computer", config: WorkConfig, log: Log): string | undefined {
-	const name = config[option] ?? "";
-	const characters = Array.from(name);
-	if (characters.length <= MAX_NAME_LENGTH) return name === "" ? undefined : name;
-	// Names of machines often differ only at their end, so a hash replaces it.
-	const suffix = option === "computer" ? `-${createHash("sha256").update(name).digest("hex").slice(0, 4)}` : "";
-	const shortened = characters.slice(0, MAX_NAME_LENGTH - suffix.length).join("") + suffix;
-	log(`--${option}: GIMPS accepts at most ${MAX_NAME_LENGTH} characters: results say "${shortened}"`);
-	return shortened;
 }
 
 function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: Log): Promise<AutoPrimeNet> {

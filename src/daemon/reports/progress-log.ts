@@ -27,9 +27,10 @@ export function createProgressLog(recorder: Pick<EventRecorder, "write">, starte
 		if (!isIdle) lastWork = { at: now, testsDone, cpuSeconds };
 		const tests = testing.filter(({ purpose }) => purpose !== "claim");
 		if (above !== null) {
+			const counts = { tests_running: tests.length, tests_done: testsDone, squarings };
 			const first = tests.shift();
 			const idle = isIdle ? { seconds_idle: Math.round((now - lastWork.at) / 1_000) } : {};
-			recorder.write("searching", { above, exponent: null, ...(first && describe(first)), tests_done: testsDone, squarings, ...idle });
+			recorder.write("searching", { above, exponent: null, ...(first && describe(first)), ...counts, ...idle });
 		}
 		const longTests = tests.filter((test) => 1_000 * test.to_go >= OTHER_TESTS_INTERVAL_MS);
 		if (longTests.length === 0 || now - otherTestsAt < OTHER_TESTS_INTERVAL_MS) return;

@@ -1,12 +1,14 @@
 // work --primenet, with a fake AutoPrimeNet. If the variable AUTOPRIMENET names the real autoprimenet.py (or several versions, separated as in PATH),
 // further tests run that too, and redirect all its requests to a fake server on this machine.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { VERSION } from "../../../src/platform/version.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
+import { freePorts } from "../../end-to-end/ports.ts";
 import { until } from "../../end-to-end/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
@@ -173,6 +175,24 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 				cn: "lab7",
 			});
 			expect(calls.some(({ t }) => t === "ap")).toBe(true);
+		});
+
+		it("uploads the results and proofs of a node once, and fetches no work", { timeout: 300_000 }, async () => {
+			const { calls, proofs } = await startServerFor(
+				{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
+				real,
+			);
+			const run = async (args: string): Promise<void> => {
+				await promisify(execFile)(process.execPath, [CLI, ...args.split(" ")], { cwd: folder });
+			};
+			await run(`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`);
+			for (let i = 0; i < 2; i++) await run("results --export . --primenet --user me");
+			const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
+			const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
+			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(results.map(({ exponent }) => exponent));
+			expect(proofs.size).toBeGreaterThan(0);
+			expect(new Set(proofs.keys())).toEqual(new Set(results.flatMap(({ proof }) => proof?.md5 ?? [])));
+			expect(calls.filter(({ t }) => t === "ga")).toEqual([]);
 		});
 
 		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {

@@ -1,0 +1,84 @@
+// Writes results and their proofs into a folder as AutoPrimeNet expects them: lines in results.json.txt,
+// and files in proof/. It adds only results that the folder does not have yet, so an export can be
+// repeated at any time, and nothing is uploaded twice.
+import { createHash } from "node:crypto";
+import { createReadStream, existsSync, mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { writeAtomically } from "../platform/atomic-file.ts";
+import type { ResultRecord } from "../search/record.ts";
+import { toByteString } from "./byte-string.ts";
+import { withFileLock } from "./file-lock.ts";
+import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
+import { appendText, readText } from "./text-file.ts";
+
+const RESULTS_FILE = "results.json.txt";
+
+export interface ExportedResult {
+	readonly record: ResultRecord;
+	readonly time: Date;
+	/** The proof that the test made, if any. Its file may have been deleted since. */
+	readonly proof?: StoredProof | undefined;
+}
+
+export interface StoredProof {
+	readonly file: string;
+	readonly power: number;
+	/** The SHA-256 of the file, in base64url. */
+	readonly hash: string;
+}
+
+interface ExportOptions {
+	readonly folder: string;
+	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
+	readonly log: (line: string) => void;
+}
+
+/** Returns how many results and proofs were added. Rejects with the system's errors. */
+export function exportResults(results: readonly ExportedResult[], { folder, credit, log }: ExportOptions) {
+	mkdirSync(folder, { recursive: true });
+	const path = join(folder, RESULTS_FILE);
+	return withFileLock(path, { log }, async () => {
+		const earlier = readText(path);
+		const present = new Set(earlier.split("\n").map((line) => identityOf(attempt(() => Object(JSON.parse(line)), {}))));
+		const lines: string[] = [];
+		let proofs = 0;
+		for (const { record, time, proof } of results) {
+			const identity = identityOf(gimpsRecordResult(record, { time }));
+			if (present.has(identity)) continue;
+			present.add(identity);
+			const md5 = proof && (await copyProof(proof, join(folder, "proof", `${record.exponent}-${proof.power}.proof`)));
+			if (md5 !== undefined) proofs++;
+			else if (proof !== undefined) log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
+			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
+			lines.push(`${JSON.stringify(gimpsRecordResult(record, { time, ...credit }, summary))}\n`);
+		}
+		// The lines come last: after an interruption, the next export copies their proofs again.
+		const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
+		if (lines.length > 0) appendText(path, toByteString(lineBreak + lines.join("")));
+		return { results: lines.length, proofs };
+	});
+}
+
+/** How many results and proofs in the folder AutoPrimeNet has not uploaded yet. It lists the former in a file, and deletes the latter. */
+export function countUnsent(folder: string): { readonly results: number; readonly proofs: number } {
+	const linesOf = (name: string): string[] => attempt(() => readText(join(folder, name)).split(/\r?\n/), []);
+	const sent = new Set(linesOf("results_sent.txt"));
+	const proofs = attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof"));
+	return { results: linesOf(RESULTS_FILE).filter((line) => line !== "" && !sent.has(line)).length, proofs: proofs.length };
+}
+
+/** What makes a result the same, whichever version of the program wrote its line, and for whom. */
+function identityOf({ exponent, res64, factors }: GimpsResult): string {
+	return JSON.stringify([exponent, res64, factors]);
+}
+
+/** Returns the MD5 of the file, by which GIMPS matches it with its result, or undefined if it is missing or damaged. */
+async function copyProof({ file, hash }: StoredProof, target: string): Promise<string | undefined> {
+	if (!existsSync(file)) return undefined;
+	const [md5, sha256] = [createHash("md5"), createHash("sha256")];
+	for await (const piece of createReadStream(file)) for (const each of [md5, sha256]) each.update(piece as Buffer);
+	if (sha256.digest("base64url") !== hash) return undefined;
+	await writeAtomically(target, createReadStream(file));
+	return md5.digest("hex");
+}
