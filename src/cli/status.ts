@@ -6,7 +6,7 @@ import { attempt } from "../common/attempt.ts";
 import { excerpt, sanitize } from "../common/printable-name.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoot } from "../config/values.ts";
-import { readState, type ShownSearch, type ShownState } from "../http/reading.ts";
+import { describeStage, formatShare, longTests, otherReservations, readState, type ShownSearch, type ShownState } from "../http/reading.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
 import { duration } from "./terminal/format.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
@@ -147,7 +147,9 @@ function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const widths = COLUMNS.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
 	const shown = columnsThatFit(widths, maxWidth);
 	const lines = rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
-	return [...lines, ...searchSummary(states).map(sanitize), ...linkLines(states)].map((line) => `${line.trimEnd()}\n`).join("");
+	return [...lines, ...searchSummary(states), ...testLines(states).map(sanitize), ...linkLines(states)]
+		.map((line) => `${line.trimEnd()}\n`)
+		.join("");
 }
 
 function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
@@ -179,9 +181,9 @@ function testCells({ reported, search: { testing, workers }, awake }: ShownState
 	if (!reported.has("search.testing")) return [UNKNOWN, "", ""];
 	const [first, ...more] = testing;
 	if (first === undefined) return [workers === 0 || !awake ? "nothing" : "nothing now", "", ""];
-	const { exponent, purpose, done, to_go: toGo } = first;
+	const { exponent, purpose, to_go: toGo } = first;
 	const test = purpose === "search" ? `M${exponent}` : `M${exponent} (${purpose})`;
-	return [more.length === 0 ? test : `${test} +${more.length}`, `${(100 * done).toFixed(0)} %`, duration(toGo)];
+	return [more.length === 0 ? test : `${test} +${more.length}`, describeStage(first), duration(toGo)];
 }
 
 function keysOf({ keys, standing }: ShownSearch): string {
@@ -197,6 +199,29 @@ function keysOf({ keys, standing }: ShownSearch): string {
 	return parts.filter((part) => part !== "").join(", ") || "none";
 }
 
+/** Lists the long tests for which the table has no room, and the exponents that other machines have reserved. */
+function testLines(states: readonly ShownState[]): string[] {
+	const running = states.flatMap((state) => {
+		const tests = longTests(state).slice(0, state.search.workers);
+		return tests.length < 2
+			? []
+			: tests.map((test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on node ${state.id}`);
+	});
+	const reporter = bestInformed(states);
+	const reserved = (reporter === undefined ? [] : otherReservations(reporter, states)).map(({ exponent, done, holder, last_seen: at }) => {
+		return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
+	});
+	const titled = (title: string, lines: readonly string[]): string[] =>
+		lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
+	return [...titled("tests", running), ...titled("reserved", reserved)];
+}
+
+/** The node of the shared search with the most results. */
+function bestInformed(states: readonly ShownState[]): ShownState | undefined {
+	const inSharedSearch = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
+	return inSharedSearch.toSorted((a, b) => b.search.records - a.search.records)[0];
+}
+
 /** If the table has a single node, returns a line for each of its links (`ways`), which says how the peer is reached. */
 function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
@@ -204,10 +229,9 @@ function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	return ["links", ...shown].map(sanitize);
 }
 
-/** Returns the progress of the whole search, according to the node with the most results. */
+/** Returns the progress of the whole search. */
 function searchSummary(states: readonly ShownState[]): string[] {
-	const inSharedSearch = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
-	const [best] = inSharedSearch.toSorted((a, b) => b.search.records - a.search.records);
+	const best = bestInformed(states);
 	if (best === undefined) return [];
 	const { gaps, from, to, settled, listed } = best.search;
 	const shown = gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);

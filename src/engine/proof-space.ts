@@ -19,13 +19,12 @@ interface ProofSpaceRequest {
 }
 
 /** The bytes that one test may use for its residues and its proof, including the residues that it has stored already. */
-export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceRequest): Promise<number> {
-	const { bavail, bsize } = await statfs(dataDir);
+export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceRequest, freeBytesOf = freeDiskBytes): Promise<number> {
 	const saves = RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
 	const ownFolder = residueFolder(dataDir, exponent);
 	const own = (await measure(ownFolder)).bytes;
 	// A test that has stored residues has made its saves as well.
-	const free = MAX_SHARE_OF_SPACE * bavail * bsize - (own === 0 ? workers * saves : 0);
+	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - (own === 0 ? workers * saves : 0);
 	const folders = (await namesIn(testsFolder(dataDir)))
 		.filter((name) => name.endsWith("-residues"))
 		.map((name) => join(testsFolder(dataDir), name));
@@ -35,6 +34,11 @@ export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceReque
 	const equalShare = (free + own + running.reduce((sum, { bytes }) => sum + bytes, 0)) / workers;
 	// A test keeps what it has, even if that is above its share, and never counts on what others hold.
 	return Math.max(0, own + free / workers, Math.min(equalShare, own + free));
+}
+
+async function freeDiskBytes(folder: string): Promise<number> {
+	const { bavail, bsize } = await statfs(folder);
+	return bavail * bsize;
 }
 
 /** The total size of the files in a folder, and when the last one was written. Both are 0 without a folder. */

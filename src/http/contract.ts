@@ -115,6 +115,11 @@ const SEARCH_STATE = {
 	 * cells: the number of blocks. from: the lowest exponent. until: when the lease expires, unless it is renewed.
 	 */
 	leases: [{ key: "", cells: 0, from: 0, until: TIME }],
+	/**
+	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by ascending exponent.
+	 * done: the share of the test, as its holder last published it. last_seen: the holder's latest sign of life.
+	 */
+	reservations: [{ exponent: 0, key: "", done: 0, last_seen: TIME }],
 	/** The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's lease. */
 	keys_at_work: 0,
 	cells_leased: 0,

@@ -94,9 +94,30 @@ function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchSta
 /** A shorter test ends before a user has read about it. */
 const LONG_TEST_SECONDS = 15;
 
-/** Returns a running test that is long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives its total duration. */
-export function longTest({ search: { testing } }: ShownState): ShownTest | undefined {
-	return testing.find(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
+/** The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives the total duration. */
+export function longTests({ search: { testing } }: ShownState): ShownTest[] {
+	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
+}
+
+/** Rounds down, so that 100 % means done. With two decimals, even a test of months moves several times an hour. */
+export function formatShare(share: number): string {
+	return `${(Math.floor(10_000 * asShare(share) + 1e-6) / 100).toFixed(2)} %`;
+}
+
+/** Returns the current stage and its progress, as in "PRP 12.34 %". */
+export function describeStage({ stage, step, stage_done }: ShownTest): string {
+	return `${step ?? stage} ${formatShare(stage_done)}`;
+}
+
+/** The reservations that `reporter` knows, without the tests that are running in one of `states`. `holder` is a node's name if one is known. */
+export function otherReservations(reporter: ShownState, states: readonly ShownState[]) {
+	return reporter.search.reservations.flatMap((reservation) => {
+		const { key, exponent } = reservation;
+		const node = states.find((state) => key !== "" && state.key.startsWith(key));
+		if (node?.search.testing.some((test) => test.exponent === exponent) === true) return [];
+		const [peer] = [...reporter.ways].find(([, link]) => key !== "" && link.key.startsWith(key)) ?? [];
+		return { ...reservation, holder: node?.name ?? (peer === undefined ? `key ${key}` : `node ${peer}`) };
+	});
 }
 
 const asShare = (value: number): number => Math.min(1, Math.max(0, value));

@@ -59,14 +59,32 @@ it("the table shows what each node tests, and the progress of the whole search",
 	const lines = await status([one.state(), two.state()]);
 	expect(lines[0]).toMatch(/^node +name +state +largest +frontier +testing +done +to go +tests\/s +twice +peers +keys$/);
 	expect(lines[1]).toMatch(
-		/^5001 +Euclid\?\[31m +awake +M44497 +61553 +M61603 \+1 +43 % +57 s +3\.2 +4 % +0 +2 trusted, 1 untrusted \(2 of 5\), 1 forked$/,
+		/^5001 +Euclid\?\[31m +awake +M44497 +61553 +M61603 \+1 +LL 43\.00 % +57 s +3\.2 +4 % +0 +2 trusted, 1 untrusted \(2 of 5\), 1 forked$/,
 	);
 	expect(lines[2]).toMatch(/^5002 +node 5002 +asleep +M2 +all done +nothing /);
 	expect(lines).toContain("gaps     61568 to 61575 (being tested)");
 	expect(lines).toContain("lists    33,012 exponents with a factor, 4 tested by others, 20,000 factored by others");
 	const narrow = await status([one.state(), two.state()], 80);
-	expect(narrow[0]).toMatch(/^node +name +state +largest +frontier +testing +done +to go +peers$/);
+	expect(narrow[0]).toMatch(/^node +name +state +largest +testing +done +to go +peers$/);
 	expect(narrow.slice(0, 3).filter((line) => line.length > 80)).toEqual([]);
+});
+
+it("each test of months is listed with its stage, and so are the reservations of other machines", async () => {
+	const testing = [
+		{ ...test, exponent: 160_000_103, stage: "PRP", stage_done: 0.123456, to_go: 26 * 86_400 },
+		{ ...test, exponent: 160_000_217, stage: "P-1 stage 2", step: "gcd", stage_done: 0.5, to_go: 30 * 86_400 },
+	] as const;
+	const seenAt = Date.now() / 1_000 - 2 * 86_400;
+	const reservations = [
+		{ exponent: 160_000_103, key: "own-key", done: 0.1, last_seen: seenAt },
+		{ exponent: 160_000_391, key: "abcdefgh", done: 0.412, last_seen: seenAt },
+	];
+	const node = new FakeNode(5_001, { key: "own-key", search: { ...IDLE, workers: 2, testing, reservations } });
+	expect((await status([node.state()])).filter((line) => /^(tests|reserved| ) +M/.test(line))).toEqual([
+		"tests    M160000103 PRP 12.34 %, 26 d to go, on node 5001",
+		"         M160000217 gcd 50.00 %, 30 d to go, on node 5001",
+		"reserved M160000391 41.20 %, by key abcdefgh, last seen 2 d ago",
+	]);
 });
 
 it("columns stay aligned below names with wide characters", async () => {
@@ -99,7 +117,7 @@ const OLDER_STATES = {
 
 it("values that an older node or another program does not report are shown as unknown", async () => {
 	const [, row, ...rest] = await status([OLDER_STATES["2fa68cd"]]);
-	expect(row).toMatch(/^5001 +Lehmer +awake +M4423 +\? +M9689 +10 % +1 s +\? +\? +1 +\?$/);
+	expect(row).toMatch(/^5001 +Lehmer +awake +M4423 +\? +M9689 +LL 10\.00 % +1 s +\? +\? +1 +\?$/);
 	expect(rest).toEqual(["links", "         5002: tcp", ""]);
 	const lines = await status(Object.values(OLDER_STATES));
 	expect(lines[2]).toMatch(/^5001 +node +asleep +M17 +\? +\? +\? +\? +0 +\?$/);

@@ -4,7 +4,7 @@ import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geomet
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
 import { summarise } from "../../src/web/model/routine-messages.ts";
-import { longTest, readLine, readState, stageVerb } from "../../src/http/reading.ts";
+import { longTests, readLine, readState, stageVerb } from "../../src/http/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
 const INVALID_VALUES: readonly unknown[] = [
@@ -179,13 +179,13 @@ describe("a primality test", () => {
 		readState({ search: { testing: [{ exponent: 9, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
 
 	test("is shown if it is long, including the search for factors", () => {
-		expect(longTest(stateWith({ done: 0.1, to_go: 2 }))).toBeUndefined();
-		const long = longTest(stateWith({ done: 0.1, to_go: 400, stage: "TF" }))!;
+		expect(longTests(stateWith({ done: 0.1, to_go: 2 }))).toEqual([]);
+		const long = longTests(stateWith({ done: 0.1, to_go: 400, stage: "TF" }))[0]!;
 		expect([long.done, long.to_go, stageVerb(long)]).toEqual([0.1, 400, "searches for a factor of"]);
 	});
 
 	test("of an older node has the progress of its current stage", () => {
-		expect(longTest(stateWith({}))).toMatchObject({ done: 0.25, to_go: 30 });
+		expect(longTests(stateWith({}))[0]).toMatchObject({ done: 0.25, to_go: 30 });
 	});
 });
 

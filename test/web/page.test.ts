@@ -367,8 +367,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		findLatestPrime();
 		const [one, two] = network.fakes;
 		const running = { exponent: 77_232_917, iteration: 4_000, iterations: 8_000, ms_per_iteration: 1, eta: 4, purpose: "search" as const };
+		const reservations = [{ exponent: 77_232_931, key: "absent", done: 0.412, last_seen: Date.now() / 1_000 - 3 * 86_400 }];
 		one?.set({
-			search: { ...IDLE, ...SHARED_SEARCH, to: 99_999_999, testing: [{ ...running, stage: "P-1", done: 0.0625, to_go: 345_600 }] },
+			search: {
+				...IDLE,
+				...SHARED_SEARCH,
+				to: 99_999_999,
+				reservations,
+				testing: [{ ...running, stage: "P-1", done: 0.0625, to_go: 345_600 }],
+			},
 		});
 		for (const other of network.fakes.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
 		two?.sleep();
@@ -376,7 +383,12 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.getByRole("heading", { name: /^5,000,012 exponents left/ }).waitFor();
 		await page.getByText("Next result in 4 days").waitFor();
 		await page.locator(".caption", { hasText: /Hurwitz found .*1,279, minus 1, .* ago/ }).waitFor();
-		await page.locator("tr", { hasText: "searches for a factor of" }).filter({ hasText: "6 %" }).filter({ hasText: "4 days" }).waitFor();
+		await page
+			.locator("tr", { hasText: "searches for a factor of" })
+			.filter({ hasText: "P-1 6.25 %" })
+			.filter({ hasText: "4 days" })
+			.waitFor();
+		await page.locator(".reservations tr", { hasText: /77,232,931.*key absent.*41.20 %.*3 days ago/ }).waitFor();
 		await page.getByText("Idle: Robinson (asleep).").waitFor();
 		const progress = await page.locator("dl.progress").innerText();
 		for (const fact of ["9,227", "99,999,999", "42", "2, being retested"]) expect(progress).toContain(fact);

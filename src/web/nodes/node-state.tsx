@@ -1,6 +1,6 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary at the top, and further fields at the bottom.
 import type { Standing } from "../../http/contract.ts";
-import { longTest, type ShownState } from "../../http/reading.ts";
+import { describeStage, longTests, type ShownState } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatDuration, formatInt, nowSeconds, plural, secondsUntil, timeSince, truncate } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -25,7 +25,7 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 	const finder = state.biggest_prime_sender === state.id ? "this node" : network.nameOf(state.biggest_prime_sender);
 	const maxTests = Math.max(1, state.search.workers);
 	// Short tests change too fast to be read.
-	const tests = longTest(state) === undefined ? [] : state.search.testing.slice(0, maxTests);
+	const tests = longTests(state).length === 0 ? [] : state.search.testing.slice(0, maxTests);
 	const claims = state.unverified.map(({ exponent, originator }) => `${formatInt(exponent)} (by ${network.nameOf(originator)})`);
 	return (
 		<dl class="facts">
@@ -40,7 +40,7 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 				{tests.map((test) => (
 					<div key={`${test.purpose} ${test.exponent}`} class="test wrap">
 						<Mersenne exponent={test.exponent} />
-						<span class="soft">{`${test.stage}, ${Math.floor(100 * test.done)} %, ${formatDuration(test.to_go)} to go`}</span>
+						<span class="soft">{`${describeStage(test)}, ${formatDuration(test.to_go)} to go`}</span>
 						<progress value={test.done} aria-label={`Test of exponent ${test.exponent}`} />
 					</div>
 				))}

@@ -1,7 +1,7 @@
 // The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of the "strip" (strip.tsx), a stacked
 // column chart that shows how much of each part of the search range is done.
 import type { StripState } from "../../http/contract.ts";
-import { formatClock, formatMinute, sum } from "../common/format.ts";
+import { formatClock, formatCompact, formatInt, formatMinute, sum } from "../common/format.ts";
 
 const MINUTE = 60;
 const HOUR = 3_600;
@@ -86,4 +86,27 @@ export function stripPosition({ bounds }: StripState, exponent: number, width: n
 	if (column < 0) return null;
 	const fraction = (exponent - bounds[column]!) / (bounds[column + 1]! - bounds[column]!);
 	return ((column + fraction) * width) / (bounds.length - 1);
+}
+
+/** The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs more. */
+const LABEL_DISTANCE = { short: 80, long: 112 } as const;
+
+/** Chooses the labels under the strip, each with enough digits to differ from its neighbours. */
+export function stripLabels(strip: StripState, width: number): { readonly x: number; readonly text: string }[] {
+	const { bounds, scale } = strip;
+	const [from, end] = [bounds[0]!, bounds.at(-1)!];
+	const columnCount = bounds.length - 1;
+	const countFor = (distance: number): number => Math.max(1, Math.floor(width / distance));
+	if (scale === "log") {
+		const steps = Math.min(columnCount, countFor(LABEL_DISTANCE.short));
+		const columns = Array.from({ length: steps + 1 }, (_, step) => Math.round((step * columnCount) / steps));
+		return columns.map((column) => ({ x: (column * width) / columnCount, text: formatCompact(bounds[column]!) }));
+	}
+	const stepFor = (distance: number): number => roundStep(Math.max(1, (end - from) / countFor(distance)));
+	const isInMillions = end > 1e6 && stepFor(LABEL_DISTANCE.short) >= 1e4;
+	const step = stepFor(isInMillions || end <= 1e6 ? LABEL_DISTANCE.short : LABEL_DISTANCE.long);
+	const labels: { x: number; text: string }[] = [];
+	for (let at = Math.ceil(from / step) * step; at <= end; at += step)
+		labels.push({ x: stripPosition(strip, at, width) ?? width, text: isInMillions ? `${at / 1e6}M` : formatInt(at) });
+	return labels;
 }

@@ -1,15 +1,14 @@
 // The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
 // The "frontier" of a search is its lowest exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
-import { longTest, type ShownSearch, stageVerb } from "../../http/reading.ts";
+import { longTests, type ShownSearch } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
-import { formatCompact, formatDate, formatDuration, formatInt, joinNames, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
-import { Memo, Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
+import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
+import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
-import type { NodeRecord } from "../model/node-record.ts";
-import { idleReason } from "../nodes/node-state.tsx";
 import { Strip } from "./strip.tsx";
 import { PrimesChart, SpeedChart } from "./time-charts.tsx";
+import { ReservationTable, WorkTable } from "./work-tables.tsx";
 
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;
@@ -41,6 +40,7 @@ export function Search() {
 			{search !== undefined && <Progress {...search} />}
 			{search?.listed != null && <p class="soft">{`From GIMPS lists: ${search.listed}.`}</p>}
 			{search?.strip != null && <Strip reporter={reporter!} strip={search.strip} />}
+			{reporter !== undefined && <ReservationTable reporter={reporter} />}
 			<div class="charts">
 				<Memo stamp={`${chartStamp} ${network.finds.length}`} draw={() => <PrimesChart />} />
 				{hasSearchers && <Memo stamp={`${chartStamp} ${network.speeds.length}`} draw={() => <SpeedChart />} />}
@@ -113,7 +113,7 @@ function describeRate(): string {
 	const estimates = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
 	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
-	const secondsToNext = Math.min(...states.flatMap((state) => longTest(state)?.to_go ?? []));
+	const secondsToNext = Math.min(...states.flatMap((state) => longTests(state).map(({ to_go }) => to_go)));
 	if (Number.isFinite(secondsToNext) && secondsToNext > 10) return `Next result in ${formatDuration(secondsToNext)}`;
 	if (perSecond > 0) return `A result every ${formatDuration(Math.max(1, 1 / perSecond))}`;
 	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";
@@ -158,50 +158,5 @@ function Progress({ frontier, strip, settled }: ShownSearch) {
 				</div>
 			))}
 		</dl>
-	);
-}
-
-/** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
-function WorkTable() {
-	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
-	const searchers = network.nodes.filter((node) => !relays.includes(node));
-	const idleNodes = searchers.filter((node) => network.conditionOf(node) !== "awake");
-	const idle = idleNodes.map((node) => `${node.name} (${network.conditionOf(node)})`);
-	return (
-		<>
-			<p class="idle">
-				{idle.length > 0 && `Idle: ${joinNames(idle, 9)}. `}
-				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
-				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
-				{idle.length + relays.length === 0 && "All nodes are taking part."}
-			</p>
-			<div class="table" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
-				<table>
-					<TableHead names={["Node", "Activity", "Done", "To go", "Results per second"]} />
-					<tbody>{searchers.map(workRow)}</tbody>
-				</table>
-			</div>
-		</>
-	);
-}
-
-function workRow(node: NodeRecord) {
-	const condition = network.conditionOf(node);
-	const state = condition === "awake" ? node.state! : undefined;
-	const test = state && longTest(state);
-	const status = state ? idleReason(state) : condition;
-	return (
-		<tr key={node.index}>
-			<th scope="row" style={{ color: nodeColour(node.index) }}>
-				{node.name}
-			</th>
-			<td>{test ? [`${stageVerb(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
-			<td>
-				{test && <progress value={test.done} aria-label={`Test of exponent ${test.exponent}`} />}
-				{test && ` ${Math.floor(100 * test.done)} %`}
-			</td>
-			<td>{test && formatDuration(test.to_go)}</td>
-			<td>{state && formatCompact(state.search.tests_per_second ?? 0)}</td>
-		</tr>
 	);
 }

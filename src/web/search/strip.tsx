@@ -3,11 +3,11 @@
 // which node works where, according to the leases by which nodes reserve exponents.
 import type { StripState } from "../../http/contract.ts";
 import type { ShownSearch, ShownState } from "../../http/reading.ts";
-import { formatCompact, formatInt, nodeColour, plural, sum } from "../common/format.ts";
+import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { STATE_LABELS, stripPaths, stripPosition } from "./geometry.ts";
+import { STATE_LABELS, stripLabels, stripPaths, stripPosition } from "./geometry.ts";
 
 // In SVG units, from top to bottom.
 const COLUMN_TOP = 12;
@@ -16,7 +16,8 @@ const LANE_TOP = COLUMN_TOP + COLUMN_HEIGHT + 3;
 const LANE_HEIGHT = 8;
 const AXIS_TOP = LANE_TOP + LANE_HEIGHT;
 const AXIS_HEIGHT = 16;
-const LABEL_WIDTH = 72;
+/** A label this close to an edge is aligned with its start or end, so that it is not cut off. */
+const EDGE_WIDTH = 36;
 
 /** `strip` comes from the state of `reporter`. */
 export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: StripState }) {
@@ -26,7 +27,6 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const range = `${formatInt(bounds[0]!)} to ${formatInt(bounds.at(-1)! - 1)}`;
 	const columnCount = bounds.length - 1;
 	const columnWidth = width / columnCount;
-	const labelSteps = Math.max(1, Math.min(columnCount, Math.floor(width / LABEL_WIDTH)));
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
 	/** For each lease, the node that holds it; undefined if that node does not report to this page. A lease names the start of its holder's key. */
 	const holders = search.leases.map(({ key }) => network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true));
@@ -63,15 +63,15 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 						)),
 					)}
 					{frontierX !== null && <path class="frontier" d={`M${frontierX.toFixed(1)} ${COLUMN_TOP - 2}V${AXIS_TOP + 1}`} />}
-					{Array.from({ length: labelSteps + 1 }, (_, step) => {
-						const column = Math.round((step * columnCount) / labelSteps);
-						const anchor = step === 0 ? "start" : step === labelSteps ? "end" : "middle";
-						return (
-							<text x={column * columnWidth} y={AXIS_TOP + AXIS_HEIGHT / 2 + 2} text-anchor={anchor}>
-								{formatCompact(bounds[column]!)}
-							</text>
-						);
-					})}
+					{stripLabels(strip, width).map(({ x, text }) => (
+						<text
+							x={x}
+							y={AXIS_TOP + AXIS_HEIGHT / 2 + 2}
+							text-anchor={x < EDGE_WIDTH ? "start" : x > width - EDGE_WIDTH ? "end" : "middle"}
+						>
+							{text}
+						</text>
+					))}
 				</svg>
 			</div>
 			<ul class="legend wrap small" aria-label="Legend">

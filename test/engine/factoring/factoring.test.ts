@@ -40,6 +40,21 @@ describe("the stored progress of P-1", () => {
 	});
 });
 
+it("chooses lower bounds for P-1 after deeper trial factoring elsewhere, and no second stage without memory", async () => {
+	const exponent = 160_000_103;
+	const factoring = new Factoring(factoringOptions());
+	const boundsAfter = async (bits: number) => {
+		await factoring.removeProgress(exponent);
+		await factoring.recordElsewhere(exponent, { bits, b1: 0, b2: 0 });
+		return factoring.chooseBounds(exponent, 50);
+	};
+	const [usual, deep] = [await boundsAfter(0), await boundsAfter(84)];
+	expect(deep.b1).toBeLessThan(usual.b1);
+	expect(deep.b2).toBeGreaterThan(deep.b1);
+	expect(await factoring.chooseBounds(exponent, 1)).toEqual({ b1: deep.b1, b2: 0 });
+	await factoring.removeProgress(exponent);
+});
+
 it("searches as far on a machine that needs four times as long for everything", () => {
 	const exponent = 1_000_003;
 	const limitAt = (slowness: number): number => {

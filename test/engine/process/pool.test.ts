@@ -250,6 +250,34 @@ describe("the pool", () => {
 		expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
 	});
 
+	it("repeats the second stage of P-1 with less memory after its process was killed there", async () => {
+		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
+		const stop = new AbortController();
+		const costs = new Map<number, number>();
+		const onProgress = (progress: FactorProgress): void => {
+			const [pid] = computeProcesses();
+			if (progress.kind !== "P-1 stage 2" || pid === undefined || costs.has(pid) || (costs.size === 1 && log.length === 0)) return;
+			if (costs.set(pid, progress.iterations).size === 1) process.kill(pid, "SIGKILL");
+			else stop.abort();
+		};
+		const search = pool.factor(20_011, { method: "P-1", b1: 100, b2: 1e9 }, { signal: stop.signal, onProgress });
+		await expect(search).rejects.toHaveProperty("name", "AbortError");
+		expect(log).toEqual([expect.stringMatching(/died \(SIGKILL\).*--memory/)]);
+		// With fewer numbers in memory, the same stage costs more squarings.
+		const [before, after] = costs.values();
+		expect(after).toBeGreaterThan(before!);
+	});
+
+	it("does not count factoring that was done elsewhere as progress", async () => {
+		const pool = await startEngine({ dataDir, workers: 1 });
+		const stop = new AbortController();
+		const reports: OverallProgress[] = [];
+		const onOverall = (progress: OverallProgress): void => void (reports.push(progress) && stop.abort());
+		const triedElsewhere = { bits: 80, b1: 5e6, b2: 0 };
+		await expect(pool.test(3_000_017, { triedElsewhere, signal: stop.signal, onOverall })).rejects.toHaveProperty("name", "AbortError");
+		expect(reports[0]).toMatchObject({ stage: "LL", done: 0 });
+	});
+
 	const library = openNativeLibrary("native-256");
 	if ("reason" in library) process.stderr.write(`machine code does not crash here: ${library.reason}\n`);
 

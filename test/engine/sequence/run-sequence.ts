@@ -19,6 +19,7 @@ export interface RunOptions {
 	readonly signal?: AbortSignal;
 	/** With 0 it saves after every step, which has at most 50 squarings here. By default there are no regular saves. */
 	readonly saveIntervalMs?: number;
+	readonly saveBytesPerDay?: number;
 	readonly safer?: (failed: Squarer, error: RunError) => Squarer;
 	readonly onSave?: (state: SequenceState) => void;
 	readonly onProgress?: (progress: TestProgress) => void;
@@ -42,6 +43,7 @@ export async function run(options: RunOptions): Promise<RunOutcome> {
 	const { history } = await runSequence(sequence, {
 		signal: options.signal ?? new AbortController().signal,
 		saveIntervalMs: options.saveIntervalMs ?? Number.POSITIVE_INFINITY,
+		saveBytesPerDay: options.saveBytesPerDay ?? Number.POSITIVE_INFINITY,
 		store: { write: ({ state }) => Promise.resolve(options.onSave?.(state)) },
 		squarers: { safer: options.safer ?? ((failed) => failed) },
 		onProgress: options.onProgress ?? (() => {}),

@@ -84,6 +84,19 @@ describe("PRP", () => {
 		expect(Math.max(...reported)).toBe(exponent);
 	});
 
+	it("saves no more bytes a day than it may", async () => {
+		let now = 0;
+		setClock(() => (now += 100));
+		const exponent = 1_277;
+		const settings = { kind: "PRP", exponent, iterations: exponent, shift: 5, squarer: new BigIntSquarer(exponent) } as const;
+		let saves = 0;
+		// That is one save of three residues every 5 s.
+		await run({ ...settings, saveIntervalMs: 0, saveBytesPerDay: (3 * 160 * 86_400) / 5, onSave: () => void saves++ });
+		vi.restoreAllMocks();
+		expect(saves).toBeGreaterThan(0);
+		expect(saves).toBeLessThanOrEqual(now / 5_000);
+	});
+
 	it("gives the right type 1 and type 3 residues, whatever the shift", async () => {
 		for (const exponent of [3, 5, 7, 11, 13, 23, 31, 37, 61, 67, 127, 257, 521, 523, 1279]) {
 			const settings = { kind: "PRP", exponent, iterations: exponent, shift: exponent >> 1, squarer: new BigIntSquarer(exponent) } as const;

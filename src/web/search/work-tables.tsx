@@ -1,0 +1,88 @@
+// The tables of the view "Search" that show who works on what: the tests of the nodes that report to
+// this page, and the exponents that other machines have reserved, even if they are switched off.
+import { describeStage, formatShare, longTests, otherReservations, type ShownState, stageVerb } from "../../http/reading.ts";
+import { formatCompact, formatDuration, formatInt, joinNames, nodeColour, nowSeconds } from "../common/format.ts";
+import { Mersenne, TableHead } from "../common/ui.tsx";
+import { network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
+import { idleReason } from "../nodes/node-state.tsx";
+
+/** A machine that was seen within this time counts as present. */
+const PRESENT_SECONDS = 120;
+
+/** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
+export function WorkTable() {
+	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
+	const searchers = network.nodes.filter((node) => !relays.includes(node));
+	const idleNodes = searchers.filter((node) => network.conditionOf(node) !== "awake");
+	const idle = idleNodes.map((node) => `${node.name} (${network.conditionOf(node)})`);
+	return (
+		<>
+			<p class="idle">
+				{idle.length > 0 && `Idle: ${joinNames(idle, 9)}. `}
+				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
+				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
+				{idle.length + relays.length === 0 && "All nodes are taking part."}
+			</p>
+			<div class="table work" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
+				<table>
+					<TableHead names={["Node", "Activity", "Stage", "To go", "Results per second"]} />
+					<tbody>{searchers.flatMap(workRows)}</tbody>
+				</table>
+			</div>
+		</>
+	);
+}
+
+/** Returns a row for each worker's long test, or one that says what the node does instead. */
+function workRows(node: NodeRecord) {
+	const condition = network.conditionOf(node);
+	const state = condition === "awake" ? node.state! : undefined;
+	// A worker runs several small tests side by side, and one of them stands for all.
+	const tests = state === undefined ? [] : longTests(state).slice(0, Math.max(1, state.search.workers));
+	const status = state ? idleReason(state) : condition;
+	return (tests.length === 0 ? [undefined] : tests).map((test, row) => (
+		<tr key={`${node.index} ${row}`}>
+			<th scope="row" style={{ color: nodeColour(node.index) }}>
+				<span class={row === 0 ? "" : "sr-only"}>{node.name}</span>
+			</th>
+			<td>{test ? [`${stageVerb(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
+			<td>
+				{test && <progress value={test.stage_done} aria-label={`Test of exponent ${test.exponent}`} />}
+				{test && ` ${describeStage(test)}`}
+			</td>
+			<td>{test && formatDuration(test.to_go)}</td>
+			<td>{state && row === 0 && formatCompact(state.search.tests_per_second ?? 0)}</td>
+		</tr>
+	));
+}
+
+/** The reservations that `reporter` knows, except for the tests in WorkTable. */
+export function ReservationTable({ reporter }: { readonly reporter: ShownState }) {
+	const reservations = otherReservations(reporter, network.states);
+	if (reservations.length === 0) return null;
+	return (
+		<figure class="reservations">
+			<figcaption>
+				Other reserved exponents <span class="soft">they stay with their machine while it is switched off</span>
+			</figcaption>
+			<div class="table" role="region" aria-label="Other reserved exponents" tabIndex={0}>
+				<table>
+					<TableHead names={["Exponent", "Machine", "Done", "Last seen"]} />
+					<tbody>
+						{reservations.map(({ exponent, key, holder, done, last_seen: lastSeen }) => (
+							<tr key={`${exponent} ${key}`}>
+								<th scope="row">{formatInt(exponent)}</th>
+								<td>{holder}</td>
+								<td>
+									<progress value={done} aria-label={`Test of exponent ${exponent}`} /> {formatShare(done)}
+								</td>
+								<td>{nowSeconds() - lastSeen < PRESENT_SECONDS ? "now" : `${formatDuration(nowSeconds() - lastSeen)} ago`}</td>
+							</tr>
+						))}
+					</tbody>
+				</table>
+			</div>
+		</figure>
+	);
+}

@@ -1,0 +1,43 @@
+// How tests share the disk. The free space is given, because other programs change that of a real disk at any time.
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { powerWithin, residueFolder } from "../../src/engine/proof-power.ts";
+import { proofSpace } from "../../src/engine/proof-space.ts";
+
+const GB = 1e9;
+const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;
+
+let dataDir = "";
+beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), "proof-space-"))));
+afterEach(() => rmSync(dataDir, { recursive: true }));
+
+/** The file is sparse, so it takes no real space. */
+function storeResidues(exponent: number, bytes: number): void {
+	mkdirSync(residueFolder(dataDir, exponent), { recursive: true });
+	const file = join(residueFolder(dataDir, exponent), "1.residue");
+	writeFileSync(file, "");
+	truncateSync(file, bytes);
+}
+
+async function powerOf(exponent: number, workers: number, freeBytes: number): Promise<number> {
+	return powerWithin(exponent, 9, await proofSpace({ dataDir, exponent, workers }, () => Promise.resolve(freeBytes)));
+}
+
+it("workers share the free space", async () => {
+	expect(await Promise.all([1, 2, 4, 16].map((workers) => powerOf(EXPONENTS[0], workers, 25 * GB)))).toEqual([9, 9, 8, 5]);
+});
+
+it("a restart keeps the power of each test, however far it has come", async () => {
+	expect(await powerOf(EXPONENTS[0], 4, 48 * GB)).toBe(9);
+	for (const [index, exponent] of EXPONENTS.entries()) storeResidues(exponent, [1, 9, 10, 10][index]! * GB);
+	expect(await Promise.all(EXPONENTS.map((exponent) => powerOf(exponent, 4, 17 * GB)))).toEqual([9, 9, 9, 9]);
+});
+
+it("a new test does not count on space that other tests hold", async () => {
+	storeResidues(EXPONENTS[1], 10 * GB);
+	expect(await powerOf(EXPONENTS[0], 2, 4 * GB)).toBe(7);
+	expect(await powerOf(EXPONENTS[0], 1, 4 * GB)).toBe(7);
+	expect(await powerOf(EXPONENTS[0], 2, 0)).toBe(0);
+});
