@@ -1,9 +1,10 @@
 // Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There is a bundle for the command line, with further files for
 // code that only some commands need, and a bundle for each other process and thread. Packages stay in node_modules, except those in BUNDLED_PACKAGES.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { build } from "rolldown";
+import { licensesOf } from "../src/web/licenses.ts";
 
 /** The entry points of processes and threads, and files that are loaded by their URL. */
 const ENTRY_POINTS = [
@@ -14,6 +15,7 @@ const ENTRY_POINTS = [
 	"engine/process/measure-main.ts",
 	"engine/squaring/tune.ts",
 	"engine/transform/team-thread.ts",
+	"protocol/respond.ts",
 	"storage/database-thread.ts",
 ];
 /** How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share one file. */
@@ -24,7 +26,7 @@ const SPLITTING = {
 /** Packages that are included in the bundles, with their dependencies. Node would need ten milliseconds to find the files of a small package. */
 const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
-const OUTPUT_OF_OTHER_STEPS = /^(kernels|page|standalone|\.built-(kernels|page|standalone))$/;
+const OUTPUT_OF_OTHER_STEPS = /^(\.built-)?(kernels|python|page|standalone)$/;
 
 /** Built-in modules that load slowly and that most commands do not use. Only functions may be imported from them. */
 const LAZY_MODULES = /(crypto|v8|vm)$/;
@@ -81,12 +83,4 @@ function replaceImport(statement, names, id) {
 	if (!LAZY_MODULES.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
 	const imports = names.split(", ").map((name) => name.split(" as "));
 	return imports.map(([name, local = name]) => `let ${local} = (...args) => (${local} = ${from}.${name})(...args);`).join(" ");
-}
-
-/** Returns the licences of the packages that are included in the bundles. */
-function licensesOf(modules) {
-	const folders = new Set(modules.flatMap((id) => /^.*node_modules[\\/][^\\/]+/.exec(id)?.[0] ?? []));
-	const paths = [...folders].flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
-	const files = paths.filter((path) => /^licen[cs]e/i.test(basename(path)));
-	return files.map((file) => `${basename(dirname(file))}\n\n${readFileSync(file, "utf8")}`).join("\n\n");
 }

@@ -21,6 +21,9 @@ try {
 	// The kernels take a minute to build, so only the one package that they need is among their inputs.
 	const kernelInputs = ["src/engine/kernel", "src/engine/native", "node_modules/assemblyscript/package.json"];
 	build("kernels", kernelInputs, [node, "src/engine/kernel/generator/build.ts"]);
+	// The package is optional, and the build must notice when it is installed later.
+	const pyodide = ["node_modules/pyodide/package.json"].filter((file) => existsSync(file));
+	build("python", ["src/python/gimps_node", "src/python/NOTICE", "bin/pack-python.js", ...pyodide], [node, "bin/pack-python.js"]);
 	const vite = (...config) => [node, "node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn", ...config];
 	build("page", ["src", "package-lock.json"], vite());
 	// The standalone page needs no server: it contains the protocol, and simulates its nodes.

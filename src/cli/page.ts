@@ -6,10 +6,19 @@ import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError } from "./shutdown.ts";
 
-const BUILT = new URL("../../dist/standalone/", import.meta.url);
-const PAGE = new URL("standalone.html", BUILT);
-/** A Python interpreter, which the page loads for exercises in Python. */
-const PYTHON = "micropython.js";
+/** A file of the build. Its copies are recognized by the marker, a text in them. */
+interface BuiltFile {
+	readonly source: URL;
+	readonly marker: string;
+}
+
+const PAGE: BuiltFile = {
+	source: new URL("../../dist/standalone/standalone.html", import.meta.url),
+	marker: '<meta name="generator" content="gimps-node"',
+};
+/** A Python interpreter, which the page loads from its own folder for exercises in Python. */
+const PYTHON_NAME = "pyodide.js";
+const PYTHON: BuiltFile = { source: new URL(`../../dist/python/${PYTHON_NAME}`, import.meta.url), marker: "on the page of gimps-node" };
 
 export const pageCommand = defineCommand(NO_OPTIONS, {
 	command: "page <file>",
@@ -17,21 +26,26 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 	builder: (yargs) =>
 		withFile(yargs, "HTML file to write").example("$0 page gossip.html", "write the file, then open it in a browser or send it to others"),
 	handler: (_, { file }) => {
-		if (!existsSync(PAGE)) throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
-		// The marker is a text by which a file is recognized as written by this command.
-		const copies = [
-			{ source: PAGE, target: file, marker: '<meta name="generator" content="gimps-node"' },
-			{ source: new URL(PYTHON, BUILT), target: join(dirname(file), PYTHON), marker: "on the page of gimps-node" },
-		].filter(({ source }) => existsSync(source));
-		try {
-			for (const { target, marker } of copies)
-				if (existsSync(target) && !readFileSync(target, "utf8").includes(marker))
-					throw new CommandError(`${target} exists already and was not written by this command: give another name or folder`);
-			for (const { source, target } of copies) writeFileSync(target, readFileSync(source));
-		} catch (error) {
-			throw error instanceof CommandError ? error : new CommandError(`cannot write the page: ${explainFileError(error, file)}`);
-		}
+		if (!existsSync(PAGE.source)) throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
+		const problem = copy(PAGE, file);
+		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
 		process.stderr.write(`open this page in a browser: ${pathToFileURL(resolve(file)).href}\n`);
-		if (copies.length > 1) process.stderr.write(`the exercise in Python also needs ${PYTHON}, in the same folder\n`);
+		const pythonProblem = existsSync(PYTHON.source)
+			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
+			: "the optional package pyodide is not installed; install it with npm install --include=optional";
+		if (pythonProblem === null) process.stderr.write(`the exercise in Python also needs ${PYTHON_NAME}, in the same folder\n`);
+		else process.stderr.write(`the exercise will have no Python: ${pythonProblem}\n`);
 	},
 });
+
+/** Returns why the file was not written, or null if it was. */
+function copy({ source, marker }: BuiltFile, target: string): string | null {
+	try {
+		if (existsSync(target) && !readFileSync(target).includes(marker))
+			return `${target} exists already and was not written by this command: give another name or folder`;
+		writeFileSync(target, readFileSync(source));
+		return null;
+	} catch (error) {
+		return explainFileError(error, target);
+	}
+}

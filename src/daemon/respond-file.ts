@@ -1,16 +1,15 @@
-// With --respond FILE, users replace the rules by which the node answers messages with a function of their own, in TypeScript, JavaScript or Python.
-// This file loads that function, reloads it whenever its file is saved, and protects the node from it: if the function throws, hangs or returns nonsense,
-// the message stays unanswered, and the problem is logged, but not its repetitions.
-import { readFileSync, statSync, unwatchFile, watchFile } from "node:fs";
-import { basename, dirname, extname, resolve } from "node:path";
+// With --respond FILE, users replace the node's routines with functions of their own. This file
+// reloads them whenever their file is saved, and protects the node from them: a call that throws,
+// hangs or returns nonsense has no effect, and the problem is logged, but not its repetitions.
+import { statSync, unwatchFile, watchFile } from "node:fs";
+import { basename, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { types } from "node:util";
-import { createContext, runInContext } from "node:vm";
-import type { UserRespond as Respond } from "../protocol/custom-respond.ts";
-import { functionsOf, replaceable } from "../protocol/user-functions.ts";
+import type { UserRespond } from "../protocol/custom-respond.ts";
+import { replaceable } from "../protocol/user-functions.ts";
 import { formatValue, wrapCalls } from "../protocol/valid-actions.ts";
-import { Python } from "../python/python-respond.ts";
 import type { EventRecorder } from "./reports/event-recorder.ts";
+import { callWithin, loadRespond } from "./respond-loading.ts";
 
 /** `at` is FILE:LINE, or only FILE if the line is unknown. */
 type RespondProblem = Readonly<Record<"reason" | "at", string>>;
@@ -30,82 +29,82 @@ export class RespondFileError extends Error {
 const MAX_LOGGED_PROBLEMS = 64;
 /** While the function runs, the node does nothing else and does not even react to Ctrl-C. After this time its peers normally evict it anyway. */
 const RESPOND_TIMEOUT_MS = 10_000;
+/** The limit for a version that has timed out before. With the full one, every message would stall the node again. */
+const REPEATED_TIMEOUT_MS = 200;
 /** Polling also notices editors that replace a file instead of writing to it. */
 const WATCH_INTERVAL_MS = 500;
 
-let loadCount = 0;
-let python: Promise<Python> | undefined;
+/** For the first version of a file, the latest one. A node that restarts with a new key continues with that. */
+const latestVersions = new WeakMap<UserRespond, UserRespond>();
 
-/** The function that the file exports as its default or as "respond"; in Python, the function respond. Throws RespondFileError. */
-export async function readRespond(file: string): Promise<Respond> {
+/** The function that the file exports as its default or as "respond", with its routines. Throws RespondFileError. */
+export async function readRespond(file: string): Promise<UserRespond> {
 	const path = resolve(file);
 	// Checked here because the error of import() would name one of our own files, which confuses users.
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
 		throw new RespondFileError({ at: file, reason: "there is no such file" });
 	try {
-		if (extname(path) === ".py") {
-			python ??= loadPython();
-			return (await python).load(readFileSync(path, "utf8"), basename(path));
-		}
-		// Node caches modules by their URL, so each load needs a new one.
-		return functionsOf(await import(`${pathToFileURL(path).href}?load=${++loadCount}`));
+		return await loadRespond(path);
 	} catch (error) {
 		throw new RespondFileError(describeError(error, file), { cause: error });
 	}
 }
 
-async function loadPython(): Promise<Python> {
-	// With the name in a variable, the program can be compiled without this optional package.
-	const name: string = "@micropython/micropython-webassembly-pyscript/micropython.mjs";
-	const { loadMicroPython } = await import(name).catch(() => {
-		throw new Error(`Python needs the optional package ${dirname(name)}: install it with npm install --include=optional`);
-	});
-	// Python's print() goes to stderr, because stdout carries the log.
-	return new Python(await loadMicroPython({ stdout: (line: string) => process.stderr.write(`${line}\n`) }));
-}
-
-/** Returns a function that calls the latest version of the user's function. If a saved version cannot be loaded, the previous one stays in use. */
-export function withReloading(respond: Respond, file: string, recorder: EventRecorder, isStopping: () => boolean): Respond {
+/** Returns functions that call the latest version of the user's. If a saved version cannot be loaded, the previous one stays in use. */
+export function withReloading(
+	first: UserRespond,
+	file: string,
+	recorder: Pick<EventRecorder, "write">,
+	isStopping: () => boolean,
+): UserRespond {
 	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
-	const latest = replaceable(guarded(respond, file, onProblem));
+	const { respond, replace } = replaceable(guarded(latestVersions.get(first) ?? first, file, onProblem));
 	const reload = async (): Promise<void> => {
 		try {
-			latest.replace(guarded(await readRespond(file), file, onProblem));
+			const version = await readRespond(file);
+			latestVersions.set(first, version);
+			replace(guarded(version, file, onProblem));
 			recorder.write("respond-reloaded", {});
 		} catch (error) {
 			if (!(error instanceof RespondFileError)) throw error;
 			onProblem(error.problem);
 		}
 	};
+	// One load at a time, so that a slow one cannot replace a newer version.
+	let loading = Promise.resolve();
 	const onChange = ({ mtimeMs }: { readonly mtimeMs: number }): void => {
 		if (isStopping()) unwatchFile(file, onChange);
 		// A time of 0 means that the file is gone, perhaps only until an editor has written the new one.
-		else if (mtimeMs > 0) void reload();
+		else if (mtimeMs > 0) loading = loading.then(reload);
 	};
 	watchFile(file, { interval: WATCH_INTERVAL_MS, persistent: false }, onChange);
-	return latest.respond;
+	return respond;
 }
 
-/** Wraps the user's function so that an error, a timeout or an invalid result gives no actions, and is reported to `onProblem`. */
-export function guarded(respond: Respond, file: string, onProblem: ProblemListener, timeout = RESPOND_TIMEOUT_MS): Respond {
+/** Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and is reported to `onProblem`. */
+export function guarded(respond: UserRespond, file: string, onProblem: ProblemListener, timeout = RESPOND_TIMEOUT_MS): UserRespond {
 	const logged = new Set<string>();
-	// Node can put a timeout on a script but not on a function call, so the function is called from a one-line script.
-	const context = createContext({});
-	return wrapCalls(respond, (_, run) => {
+	let timeoutMs = timeout;
+	return wrapCalls(respond, ({ name }, run) => {
 		try {
-			context["answer"] = run;
-			return runInContext("answer()", context, { timeout, displayErrors: false }) as ReturnType<typeof run>;
+			return callWithin(timeoutMs, file, run);
 		} catch (error) {
-			const problem = describeError(error, file);
+			if (isTimeout(error)) timeoutMs = Math.min(timeout, REPEATED_TIMEOUT_MS);
+			const { reason, at } = describeError(error, file);
 			// Numbers and quoted messages are removed, so that repetitions of the same mistake are recognized.
-			const text = `${problem.at} ${problem.reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
+			const text = `${name} ${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
 			if (!logged.has(text) && logged.size < MAX_LOGGED_PROBLEMS) {
 				logged.add(text);
-				onProblem(problem);
+				onProblem({ reason: name === "respond" ? reason : `${name}: ${reason}`, at });
 			}
 			return [];
 		}
 	});
+}
+
+function isTimeout(error: unknown): boolean {
+	if (!types.isNativeError(error)) return false;
+	return error.name === "TimeoutError" || (error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT";
 }
 
 /** Finds the line of the user's file in the error's stack. */

@@ -124,7 +124,8 @@ function writeResponse(response: ServerResponse, { status = 200, headers, body }
 	response.removeHeader("connection");
 	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
 	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
-	if (typeof body === "function") body(response);
+	if (headers["etag"] !== undefined && response.req.headers["if-none-match"] === headers["etag"]) response.writeHead(304).end();
+	else if (typeof body === "function") body(response);
 	else response.end(body);
 }
 

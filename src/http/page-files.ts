@@ -1,9 +1,10 @@
 // Serves the static files of the web pages, which the build puts into dist/. Each file gets a Content-Security-Policy, which prevents the page from
-// loading anything from other servers or connecting to them.
+// loading anything from other servers or connecting to them. A file is compressed only once, and a browser that has it need not
+// load it again, so that a whole class can load the Python interpreter from a laptop.
+import { readFile, stat } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { readIfPresent } from "../platform/atomic-file.ts";
 import { type HttpResponse, text } from "./http.ts";
 
 /** The path works from both src/http and dist/cli. */
@@ -13,6 +14,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 	html: "text/html; charset=utf-8",
 	js: "text/javascript; charset=utf-8",
 	css: "text/css; charset=utf-8",
+	txt: "text/plain; charset=utf-8",
 	svg: "image/svg+xml",
 };
 
@@ -27,7 +29,7 @@ const POLICY = contentPolicy({});
 /** gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to servers, so the code cannot control our nodes. */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
-	"micropython.js": "../standalone/micropython.js",
+	"pyodide.js": "../python/pyodide.js",
 };
 const SIMULATION_POLICY = contentPolicy({
 	script: "'self' 'unsafe-inline' 'wasm-unsafe-eval' blob:",
@@ -40,23 +42,39 @@ const SIMULATION_POLICY = contentPolicy({
 /** Valid file names. None of them leads out of the folder. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
+/** By path. It holds promises, so that requests at the same moment share one compression. */
+const compressedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
+
 /** path: relative to the folder of the page; "" is the page itself. A missing file gives null, except that a missing page gives a 503. */
 export async function readPageFile(path: string, acceptsGzip: boolean): Promise<HttpResponse | null> {
 	const name = path === "" ? "index.html" : path;
 	const type = CONTENT_TYPES[name.split(".").at(-1) ?? ""];
 	if (type === undefined || !PAGE_FILE.test(name)) return null;
 	const simulation = SIMULATION_FILES[name];
-	const bytes = await readIfPresent(fileURLToPath(new URL(simulation ?? name, BUILT_PAGE)));
-	if (bytes === undefined && path !== "") return null;
-	if (bytes === undefined) return text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503);
+	const file = fileURLToPath(new URL(simulation ?? name, BUILT_PAGE));
+	const found = await stat(file).catch(() => undefined);
+	if (found?.isFile() !== true)
+		return path === "" ? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503) : null;
+	// The tag is weak, because it is the same with and without compression.
+	const etag = `W/"${found.size}-${found.mtimeMs}"`;
 	const headers = {
 		"referrer-policy": "no-referrer",
 		"cross-origin-opener-policy": "same-origin",
+		etag,
 		vary: "accept-encoding",
 		"content-security-policy": simulation === undefined ? POLICY : SIMULATION_POLICY,
 		"content-type": type,
 		"cache-control": path.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
 		...(acceptsGzip ? { "content-encoding": "gzip" } : {}),
 	};
-	return { headers, body: acceptsGzip ? await promisify(gzip)(bytes) : bytes };
+	return { headers, body: await (acceptsGzip ? readCompressed(file, etag) : readFile(file)) };
+}
+
+function readCompressed(file: string, etag: string): Promise<Buffer> {
+	const known = compressedFiles.get(file);
+	if (known?.etag === etag) return known.bytes;
+	const bytes = readFile(file).then((content) => promisify(gzip)(content));
+	compressedFiles.set(file, { etag, bytes });
+	bytes.catch(() => compressedFiles.delete(file));
+	return bytes;
 }

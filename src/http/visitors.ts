@@ -17,7 +17,7 @@ import { NO_STORE, json, listen, refuseUpgrade, text } from "./http.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
 
 /** Files of the built page that visitors get. */
-const PUBLIC_FILES = /^(join\.html|favicon\.svg|micropython\.js|assets\/[\w.-]+)$/;
+const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets\/[\w.-]+)$/;
 /** The squaring code for primality tests in the browser, in the variant for all processors. The path works from both src/http and dist/cli. */
 const KERNEL = new URL("../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";

@@ -1,10 +1,9 @@
 // Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy requires. With --mode standalone
-// it builds the page without a server into dist/standalone, as one file that contains its scripts and styles, plus micropython.js.
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
+// it builds the page without a server into dist/standalone, as one file that contains its scripts and styles.
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
+import { licensesOf } from "./licenses.ts";
 
 function compress(content: string | Buffer): string {
 	return gzipSync(content, { level: 9 }).toString("base64");
@@ -49,34 +48,25 @@ const browserRuntime: Plugin = {
 	},
 };
 
-const MICROPYTHON = "@micropython/micropython-webassembly-pyscript";
-const NOTICE = `MicroPython, for functions in Python on the page of gimps-node. Copyright (c) 2013-2025 Damien P. George.
+/** The files of all bundles. Vite bundles each worker on its own, before the page that starts it. */
+const bundledFiles: string[] = [];
 
-Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated documentation files (the "Software"), to deal
-in the Software without restriction, including without limitation the rights to use, copy, modify, merge, publish, distribute, sublicense, and/or sell
-copies of the Software, and to permit persons to whom the Software is furnished to do so, subject to the following conditions:
-
-The above copyright notice and this permission notice shall be included in all copies or substantial portions of the Software.
-
-THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR IMPLIED, INCLUDING BUT NOT LIMITED TO THE WARRANTIES OF MERCHANTABILITY, FITNESS
-FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE AUTHORS OR COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER
-IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`;
-
-/** Writes micropython.js, which the page loads if a visitor chooses Python. It is a script because a page opened from disk may not fetch other files. */
-const python: Plugin = {
-	name: "python",
-	enforce: "post",
-	generateBundle() {
-		const read = (name: string): string => compress(readFileSync(createRequire(import.meta.url).resolve(`${MICROPYTHON}/${name}`)));
-		try {
-			const parts = { script: read("micropython.mjs"), wasm: read("micropython.wasm") };
-			const source = `/* ${NOTICE} */\nvar MICROPYTHON = ${JSON.stringify(parts)};\n`;
-			this.emitFile({ type: "asset", fileName: "micropython.js", source });
-		} catch {
-			this.warn(`the page will have no Python: ${MICROPYTHON} is not installed`);
-		}
-	},
+const listFiles: Plugin = {
+	name: "list files",
+	renderChunk: (_, { moduleIds }) => void bundledFiles.push(...moduleIds),
 };
+
+/** The licences of bundled packages must go with every copy: inside a page that is one file, and otherwise beside it. */
+const licenses = (isStandalone: boolean): Plugin => ({
+	name: "licenses",
+	enforce: "post",
+	generateBundle(_, bundle) {
+		const source = licensesOf(bundledFiles);
+		const page = Object.values(bundle).find(({ fileName }) => fileName.endsWith(".html"));
+		if (isStandalone && page?.type === "asset") page.source = `${String(page.source)}<!--\n${source.replaceAll("--", "- -")}-->\n`;
+		else this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
+	},
+});
 
 /** Rolldown would warn of slow plugins on a busy machine. */
 const checks = { bundlerTimings: false };
@@ -99,7 +89,11 @@ export default defineConfig(({ mode }) => {
 			rollupOptions: { checks, input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"] },
 		},
 		// Chromium does not load module workers for a page opened from disk.
-		worker: { format: isStandalone ? ("iife" as const) : ("es" as const), plugins: () => [browserRuntime], rollupOptions: { checks } },
-		plugins: isStandalone ? [singleFile, python] : [],
+		worker: {
+			format: isStandalone ? ("iife" as const) : ("es" as const),
+			plugins: () => [browserRuntime, listFiles],
+			rollupOptions: { checks },
+		},
+		plugins: [listFiles, isStandalone && singleFile, licenses(isStandalone)],
 	};
 });

@@ -265,7 +265,7 @@ if __name__ == "__main__":
 		try {
 			page = await open({}, `${server.url}/gossip.html`);
 			const hasLeft = Promise.withResolvers<void>();
-			await page.route("**/micropython.js", async (route) => {
+			await page.route("**/pyodide.js", async (route) => {
 				await hasLeft.promise;
 				await route.continue();
 			});
@@ -291,10 +291,10 @@ if __name__ == "__main__":
 			expect(await write(SOLUTION)).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
 			const fetchNodes = 'try { await fetch("/nodes"); } catch { throw new Error("no way out"); }';
-			await page.route("**/micropython.js", (route) => route.abort());
+			await page.route("**/pyodide.js", (route) => route.abort());
 			await page.getByRole("button", { name: "Python" }).click();
-			await page.getByText("needs the file micropython.js").waitFor();
-			await page.unroute("**/micropython.js");
+			await page.getByText("needs the file pyodide.js").waitFor();
+			await page.unroute("**/pyodide.js");
 			// The next change of the function loads Python again.
 			await editor().press("End");
 			await editor().press("Enter");

@@ -5,13 +5,10 @@ import type { UserRespond } from "../../protocol/custom-respond.ts";
 import type { Respond, Routine, State } from "../../protocol/respond.ts";
 import { functionsOf } from "../../protocol/user-functions.ts";
 import { formatValue } from "../../protocol/valid-actions.ts";
-import { type MicroPython, Python } from "../../python/python-respond.ts";
+import { Python } from "../../python/python-respond.ts";
 import { importText } from "./import-text.ts";
-
-export interface PythonFiles {
-	readonly script: Blob;
-	readonly wasm: Blob;
-}
+import { InterpreterError, type PythonFiles } from "./python-files.ts";
+import { startPyodide } from "./start-pyodide.ts";
 
 export interface Source {
 	readonly code: string;
@@ -29,38 +26,35 @@ export interface LoadedFunction {
 	readonly restart: () => Promise<LoadedFunction>;
 }
 
-/** Python could not be started. That is not the fault of the visitor's code. */
-export class InterpreterError extends Error {
-	override readonly name = "InterpreterError";
-}
+export { InterpreterError };
 
 export const PYTHON_FILE = "respond.py";
 const JAVASCRIPT_FILE = "respond.js";
 /** A loop that prints must not fill the memory. Further lines are dropped. */
 const MAX_PRINTED_LINES = 100;
 const MAX_LINE_LENGTH = 1_000;
-/** Enough for the variables of 100 nodes. */
-const PYTHON_HEAP_BYTES = 16_777_216;
+/** While Python is busy, the caller gets a heartbeat this often. */
+const HEARTBEAT_INTERVAL_MS = 100;
 
 const printed: string[] = [];
 const takePrinted = (): string[] => printed.splice(0);
 let python: Promise<Python> | undefined;
+let sendHeartbeat = (): void => {};
 
 /**
- * Rejects if the code has a syntax error, throws while it is loaded, or defines no function.
- * Calls `onHeartbeat` just before it runs the code.
+ * Rejects if the code has a syntax error, throws while it is
+ * loaded, or defines no function, and with an InterpreterError if Python cannot be started. Calls
+ * `onHeartbeat` just before it runs the code, and whenever Python is busy within its time limit.
  */
 export async function loadFunction({ code, python: files }: Source, onHeartbeat = (): void => {}): Promise<LoadedFunction> {
-	const interpreter = files && (await (python ??= loadPython(files)));
+	const interpreter = files && (await usablePython(files));
+	sendHeartbeat = onHeartbeat;
 	onHeartbeat();
 	takePrinted();
-	if (interpreter === null) return loadJavaScript(code);
-	const restart = async (): Promise<LoadedFunction> => ({
-		respond: interpreter.load(code, PYTHON_FILE),
-		file: PYTHON_FILE,
-		takePrinted,
-		restart,
-	});
+	const restart = async (): Promise<LoadedFunction> => {
+		if (interpreter === null) return { respond: await loadJavaScript(code), file: JAVASCRIPT_FILE, takePrinted, restart };
+		return { respond: interpreter.load(code, PYTHON_FILE), file: PYTHON_FILE, takePrinted, restart };
+	};
 	return restart();
 }
 
@@ -88,7 +82,7 @@ function print(line: string): void {
 	if (printed.length < MAX_PRINTED_LINES) printed.push(line.slice(0, MAX_LINE_LENGTH));
 }
 
-async function loadJavaScript(code: string): Promise<LoadedFunction> {
+async function loadJavaScript(code: string): Promise<UserRespond> {
 	for (const method of ["log", "info", "debug", "warn", "error", "dir", "table"] as const)
 		console[method] = (...values: unknown[]) => print(values.map(formatPrinted).join(" "));
 	const functions = functionsOf(await importText(code, JAVASCRIPT_FILE));
@@ -97,12 +91,7 @@ async function loadJavaScript(code: string): Promise<LoadedFunction> {
 		name,
 		(state) => asNode(state, () => routine(state)),
 	]);
-	return {
-		respond: Object.assign(respond, { routines: Object.fromEntries(routines) }),
-		file: JAVASCRIPT_FILE,
-		takePrinted,
-		restart: () => loadJavaScript(code),
-	};
+	return Object.assign(respond, { routines: Object.fromEntries(routines) });
 }
 
 /** During the call, Math.random() and Date.now() are the node's. */
@@ -124,8 +113,23 @@ function formatPrinted(value: unknown): string {
 	return formatValue(value);
 }
 
-async function loadPython({ script, wasm }: PythonFiles): Promise<Python> {
-	const { loadMicroPython } = await import(/* @vite-ignore */ URL.createObjectURL(script));
-	const options = { url: URL.createObjectURL(wasm), heapsize: PYTHON_HEAP_BYTES, stdout: print };
-	return new Python((await loadMicroPython(options)) as MicroPython);
+async function usablePython(files: PythonFiles): Promise<Python> {
+	try {
+		python ??= startPython(files);
+		if ((await python).isBroken) python = startPython(files);
+		return await python;
+	} catch (error) {
+		python = undefined;
+		throw new InterpreterError(`Python could not be started in this browser: ${String(error)}`, { cause: error });
+	}
+}
+
+async function startPython(files: PythonFiles): Promise<Python> {
+	let heartbeatAt = 0;
+	const onBusy = (): void => {
+		if (Date.now() - heartbeatAt < HEARTBEAT_INTERVAL_MS) return;
+		heartbeatAt = Date.now();
+		sendHeartbeat();
+	};
+	return new Python(await startPyodide(files), { now: Date.now, print, onBusy });
 }

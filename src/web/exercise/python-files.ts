@@ -1,10 +1,24 @@
-// Loads the MicroPython interpreter, a script and a WebAssembly module, when the visitor first chooses Python. The page passes both on to its workers.
+// Loads the files of the Python interpreter when the visitor first chooses Python. The page passes
+// them on to its workers, which unpack and start them (start-pyodide.ts).
 import type { Language } from "./functions.ts";
-import type { PythonFiles } from "./load-function.ts";
+
+/** The contents of pyodide.js, which bin/pack-python.js writes. */
+export interface PythonFiles {
+	/** By name, gzipped and in base64. */
+	readonly files: Readonly<Record<string, string>>;
+	readonly lock: object;
+}
+
+/** Python could not be loaded or started. That is not the fault of the visitor's code. */
+export class InterpreterError extends Error {
+	override readonly name = "InterpreterError";
+}
+
+const FILE = "pyodide.js";
 
 let files: Promise<PythonFiles> | undefined;
 
-/** null for JavaScript, which needs no files. */
+/** null for JavaScript, which needs no files. Rejects with an InterpreterError. */
 export async function loadInterpreter(language: Language): Promise<PythonFiles | null> {
 	if (language !== "py") return null;
 	files ??= loadFiles();
@@ -13,23 +27,17 @@ export async function loadInterpreter(language: Language): Promise<PythonFiles |
 	return files;
 }
 
-/** Loads micropython.js from the page's folder. It defines a global that holds both files, gzipped and in base64 (see vite.config.ts). */
 async function loadFiles(): Promise<PythonFiles> {
 	const element = document.createElement("script");
-	element.src = "micropython.js";
-	await new Promise((resolve, reject) => {
+	element.src = FILE;
+	await new Promise((resolve) => {
 		element.addEventListener("load", resolve);
-		element.addEventListener("error", () =>
-			reject(new Error("Python needs the file micropython.js, which could not be loaded. `gimps-node page` writes it next to the page")),
-		);
+		element.addEventListener("error", resolve);
 		document.head.append(element);
 	});
-	const { MICROPYTHON: packed } = globalThis as unknown as { readonly MICROPYTHON: Readonly<Record<keyof PythonFiles, string>> };
-	return { script: await unpack(packed.script, "text/javascript"), wasm: await unpack(packed.wasm, "application/wasm") };
-}
-
-function unpack(base64: string, type: string): Promise<Blob> {
-	const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-	const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
-	return new Response(stream, { headers: { "content-type": type } }).blob();
+	// The global is also missing if the file is somebody else's, or was cut off.
+	const { GIMPS_NODE_PYTHON: loaded } = globalThis as { readonly GIMPS_NODE_PYTHON?: PythonFiles };
+	if (loaded !== undefined) return loaded;
+	const remedy = location.protocol === "file:" ? "`gimps-node page` writes it next to the page" : "Check the connection, and try again";
+	throw new InterpreterError(`Python needs the file ${FILE}, which could not be loaded. ${remedy}`);
 }

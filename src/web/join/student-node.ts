@@ -21,6 +21,8 @@ interface StudentFunction extends Source {
 const RECONNECT_DELAY_MS = 1_000;
 /** A worker that is silent for this long is assumed to be stuck in the student's function. */
 const HEARTBEAT_TIMEOUT_MS = 6_000;
+/** Python takes seconds to start, and much longer on an old phone. */
+const LOADING_TIMEOUT_MS = 120_000;
 const STORAGE_KEY = "gimps-node class key";
 
 export class StudentNode {
@@ -133,7 +135,11 @@ export class StudentNode {
 		this.#worker = new Worker(new URL("./student-worker.ts", import.meta.url), { type: "module" });
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<FromStudentNode>) => {
 			if (data.type === "heartbeat") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
-			else {
+			else if (data.type === "loading" || data.type === "load-error") {
+				this.#watchdog.restart(LOADING_TIMEOUT_MS);
+				this.error = data.type === "loading" ? "" : `your node could not load your code: ${data.reason}`;
+				this.onChange();
+			} else {
 				this.#trackLink(data);
 				this.#sendToClass(data);
 			}

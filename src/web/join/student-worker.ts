@@ -28,7 +28,12 @@ interface Start {
 
 /** "function" replaces the student's function. */
 export type ToStudentNode = Start | ({ readonly type: "function" } & Source) | LinkEvent;
-export type FromStudentNode = { readonly type: "heartbeat" } | LinkEvent;
+export type FromStudentNode =
+	| { readonly type: "heartbeat" }
+	/** Python may have to start, so the next heartbeat can take long. */
+	| { readonly type: "loading" }
+	| { readonly type: "load-error"; readonly reason: string }
+	| LinkEvent;
 
 /** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
@@ -41,23 +46,37 @@ const sendToPage = (message: FromStudentNode): void => postMessage(message);
 const openLinks = new Map<number, number>();
 const studentsFunctions = replaceable(() => []);
 
+const sendHeartbeat = (): void => sendToPage({ type: "heartbeat" });
+let isLoading = false;
+
+// One message after another, so that the node starts only when its first function is loaded.
+let queue = Promise.resolve();
 addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
+	queue = queue.then(() => handle(data)).catch(reportError);
+});
+
+async function handle(data: ToStudentNode): Promise<void> {
 	if (data.type === "start") start(data);
-	else if (data.type === "function") void load(data);
+	else if (data.type === "function") await load(data);
 	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
 	else if (data.type === "hangs up") onLinkClosed(data.link);
 	else if (openLinks.has(data.link)) feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
-});
+}
 
 /** A call that throws has no effect. The student usually sees the error in the exercise, which runs the same code. */
 async function load(source: Source): Promise<void> {
-	const { respond } = await loadFunction(source);
-	studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
+	isLoading = true;
+	sendToPage({ type: "loading" });
+	try {
+		const { respond } = await loadFunction(source, sendHeartbeat);
+		studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
+	} catch (error) {
+		sendToPage({ type: "load-error", reason: error instanceof Error ? error.message : String(error) });
+	}
+	isLoading = false;
 }
 
 function start({ id, caller, peers, kernel }: Start): void {
-	// The first heartbeat starts the page's watchdog, so it must be sent before the student's function can hang.
-	sendToPage({ type: "heartbeat" });
 	sendToEngine({ type: "kernel", bytes: kernel });
 	startBrowserNode(
 		{
@@ -100,7 +119,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 		if (data.type === "tested") feed({ type: "tested", exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
 		else if (data.type === "failed") feed({ type: "test-failed", exponent });
 	});
-	setInterval(() => sendToPage({ type: "heartbeat" }), HEARTBEAT_INTERVAL_MS);
+	setInterval(() => isLoading || sendHeartbeat(), HEARTBEAT_INTERVAL_MS);
 }
 
 function createConnections(id: number, caller: number): Handlers<ConnectionOutput> {

@@ -1,0 +1,60 @@
+// Builds dist/python from the optional package pyodide:
+//   python_stdlib.zip   Python's standard library with src/python/gimps_node added, for --respond
+//   pyodide.js          that and the interpreter, for the pages. It is a script that defines a
+//                       global, because a page that is opened from disk may not fetch other files.
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { gzipSync } from "node:zlib";
+
+const PACKAGE = "node_modules/pyodide";
+const SOURCES = "src/python/gimps_node";
+const TARGET = "dist/python";
+
+// Pyodide ships the library as source code, and compiling it is most of the time that a start takes.
+// So the modules that every start imports go in compiled, and so do those that solutions often use.
+const REPACK = `
+import importlib.util, marshal, pathlib, sys, zipfile
+import gimps_node.program
+import argparse, concurrent.futures.thread, copy, dataclasses, enum, hashlib, pprint, queue, string, typing, uuid
+
+library = next(entry for entry in sys.path if entry.endswith(".zip"))
+imported = {str(getattr(module, "__file__", "")).removeprefix(library + "/") for module in list(sys.modules.values())}
+with zipfile.ZipFile(library) as archive:
+    files = {name: archive.read(name) for name in archive.namelist()}
+own = {str(path): path.read_bytes() for path in sorted(pathlib.Path("gimps_node").glob("*.py"))}
+
+# The archive is not compressed, because gzip does better on the whole than on each file.
+with zipfile.ZipFile("/library.zip", "w") as archive:
+    for name, content in (files | own).items():
+        if name in imported or name in own:
+            code = compile(content, name, "exec", dont_inherit=True, optimize=2)
+            name, content = name + "c", importlib.util.MAGIC_NUMBER + bytes(12) + marshal.dumps(code)
+        archive.writestr(zipfile.ZipInfo(name), content)
+`;
+
+rmSync(TARGET, { recursive: true, force: true });
+if (existsSync(PACKAGE)) await pack();
+else process.stderr.write("the exercise will have no Python: the optional package pyodide is not installed\n");
+
+async function pack() {
+	const { loadPyodide, version } = await import("pyodide");
+	const pyodide = await loadPyodide();
+	pyodide.FS.mkdir("gimps_node");
+	for (const name of readdirSync(SOURCES).filter((file) => file.endsWith(".py")))
+		pyodide.FS.writeFile(`gimps_node/${name}`, readFileSync(`${SOURCES}/${name}`));
+	pyodide.runPython(REPACK);
+	const library = pyodide.FS.readFile("/library.zip");
+
+	const read = (name) => readFileSync(`${PACKAGE}/${name}`);
+	const files = { "python_stdlib.zip": compress(library) };
+	for (const name of ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"]) files[name] = compress(read(name));
+	// The lock file lists the packages that Pyodide could download. The pages need none of them.
+	const lock = { info: JSON.parse(read("pyodide-lock.json")).info, packages: {} };
+	const notice = readFileSync("src/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
+	mkdirSync(TARGET, { recursive: true });
+	writeFileSync(`${TARGET}/python_stdlib.zip`, library);
+	writeFileSync(`${TARGET}/pyodide.js`, `/* ${notice}*/\nvar GIMPS_NODE_PYTHON = ${JSON.stringify({ files, lock })};\n`);
+}
+
+function compress(bytes) {
+	return gzipSync(bytes).toString("base64");
+}

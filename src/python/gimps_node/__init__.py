@@ -1,0 +1,8 @@
+"""The Python side of python-respond.ts. The build adds this package to Pyodide's standard library.
+
+program.py     compiles a user's file, and is what JavaScript calls
+node.py        the globals of one node, and what a call did to them
+libraries.py   stand-ins for the web server and the HTTP client of the original exercise
+runtime.py     the clock, randomness, threads and output of the node that is running
+interrupt.py   ends a call that takes too long
+"""

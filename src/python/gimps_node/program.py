@@ -1,0 +1,154 @@
+"""Compiles a user's file, which may be a whole node.py of the original exercise, and runs its
+functions for JavaScript. The file is imported, so its __main__ block does not run.
+
+Every answer is a pair in JSON: the results or an "error", and the lines that were printed.
+"""
+
+import ast
+import json
+import random
+import traceback
+
+from . import interrupt, libraries, runtime
+from .node import Node
+
+PARAMETERS = "msg_type, msg_id, msg_forwarder, msg_originator, ttl, data"
+PROVIDED_FUNCTIONS = ("send_message_to", "update_last_heard_from", "log_message", "log_error")
+# The id of the node for which a file is imported first, to see whether it can be.
+TRIAL_PORT = 5000
+
+# Returns the next random number of the real node that is calling.
+draw = None
+
+
+def install(draw_random):
+    global draw
+    draw = draw_random
+    for module in (runtime, libraries, interrupt):
+        module.install()
+
+
+class Program:
+    def __init__(self, source, file):
+        self.source, self.file = source.removeprefix("\ufeff"), file
+        # For each name that a skipped statement would have defined, why it was skipped.
+        self.missing = {}
+        self.lines_of_functions = {}
+
+    def load(self, now):
+        """Imports the file once. Answers with the names of its functions."""
+        return self.answer(None, lambda: self.compile_and_try(now))
+
+    def new_node(self, port):
+        """Returns a function that takes a request as JSON, and answers with the effects of that call."""
+        node = None
+
+        def run(name, state, message):
+            nonlocal node
+            if node is None:
+                # The import took place a moment ago, so that no time since the start is 0.
+                runtime.call = runtime.Call(state["now"] - 0.001, is_copy=True)
+                random.seed(port)
+                node = Node(self, port)
+            runtime.call = runtime.Call(state["now"], draw, node.timers)
+            return node.run(name, state, message) | {"sent": runtime.call.sent}
+
+        def handle(text):
+            nonlocal node
+            request = json.loads(text)
+            answer = self.answer(request["name"], lambda: run(**request))
+            if interrupt.is_forced:
+                node = None
+            return answer
+
+        return handle
+
+    def compile_and_try(self, now):
+        tree = ast.parse(self.source, self.file)
+        tree.body = [statement for statement in tree.body if not is_placeholder(statement)]
+        self.lines_of_functions = {each.name: each.lineno for each in tree.body if isinstance(each, (ast.FunctionDef, ast.AsyncFunctionDef))}
+        self.imports = {name for statement in ast.walk(tree) for name in imported_packages(statement)}
+        while True:
+            self.code = compile(tree, self.file, "exec", dont_inherit=True)
+            runtime.call = runtime.Call(now)
+            runtime.reset_loggers()
+            try:
+                functions = [name for name, value in Node(self, TRIAL_PORT).globals.items() if callable(value)]
+                break
+            except Exception as error:
+                if not self.skip_statement(tree, error):
+                    raise
+        if "respond" not in functions:
+            raise NameError(f'there is no function: write "def respond({PARAMETERS}):"')
+        return {"functions": functions}
+
+    def skip_statement(self, tree, error):
+        """A whole program may need packages and files for parts that never run here. That is an error
+        only once a function uses what is missing. Returns False for any other error."""
+        cause, lines = self.cause_of(error), self.lines_in(error)
+        if "flask" not in self.imports or not lines or not isinstance(cause, (ImportError, FileNotFoundError)):
+            return False
+        statement = next(each for each in tree.body if lines[0] <= each.end_lineno)
+        tree.body.remove(statement)
+        for part in ast.walk(statement):
+            if isinstance(part, ast.alias):
+                self.missing[part.asname or part.name.split(".")[0]] = cause
+            elif isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store):
+                self.missing[part.id] = cause
+            elif isinstance(part, (ast.FunctionDef, ast.ClassDef)):
+                self.missing[part.name] = cause
+        if "respond" in self.missing:
+            return False
+        runtime.output.take()
+        return True
+
+    def answer(self, function, work):
+        interrupt.watch(self.file)
+        try:
+            result = work()
+            # The user's values may not be JSON. JavaScript then says what is wrong with them.
+            text = json.dumps(result, default=repr, allow_nan=False)
+        except BaseException as error:
+            text = json.dumps({"error": self.describe(error, function)})
+        if interrupt.line is not None:
+            text = json.dumps({"error": {"isTimeout": True, "line": interrupt.line}})
+        return f"[{text},{json.dumps(runtime.output.take())}]"
+
+    def describe(self, error, function):
+        if isinstance(error, SyntaxError) and error.filename == self.file:
+            return {"reason": f"{type(error).__name__}: {error.msg}", "line": error.lineno}
+        lines = self.lines_in(error)
+        # Without a line of the user's, the function could not be called, as with a wrong number of parameters.
+        line = lines[-1] if lines else self.lines_of_functions.get(function)
+        # Unlike str(), this adds Python's "Did you mean" to a misspelt name.
+        summary = traceback.TracebackException.from_exception(self.cause_of(error), lookup_lines=False)
+        return {"reason": " ".join(text.strip() for text in summary.format_exception_only()).removeprefix("node."), "line": line}
+
+    def cause_of(self, error):
+        return self.missing.get(error.name, error) if isinstance(error, NameError) else error
+
+    def lines_in(self, error):
+        """The lines of the user's file in the traceback, outermost first."""
+        lines = []
+        for frame, line in traceback.walk_tb(error.__traceback__):
+            # What send_message_to refuses is a mistake of its caller.
+            if frame.f_code.co_name == "send_message_to" and lines:
+                break
+            if frame.f_code.co_filename == self.file:
+                lines.append(line)
+        return lines
+
+
+def imported_packages(statement):
+    if isinstance(statement, ast.Import):
+        return [alias.name.split(".")[0] for alias in statement.names]
+    return [statement.module.split(".")[0]] if isinstance(statement, ast.ImportFrom) and statement.module else []
+
+
+def is_placeholder(statement):
+    """An empty definition of a provided function, such as one that only satisfies an editor."""
+    return (
+        isinstance(statement, ast.FunctionDef)
+        and statement.name in PROVIDED_FUNCTIONS
+        and all(isinstance(each, ast.Pass) or isinstance(each, ast.Expr) and isinstance(each.value, ast.Constant) for each in statement.body)
+    )

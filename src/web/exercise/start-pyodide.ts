@@ -1,0 +1,31 @@
+// Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
+// Nothing is fetched. That needs two things that Pyodide does not document, so its version is pinned.
+import { type Pyodide, PYODIDE_OPTIONS } from "../../python/python-respond.ts";
+import { importText } from "./import-text.ts";
+import type { PythonFiles } from "./python-files.ts";
+
+export async function startPyodide({ files, lock }: PythonFiles): Promise<Pyodide> {
+	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
+	const { fetch } = globalThis;
+	// Pyodide refuses a classic worker, which it recognizes by importScripts. But Chromium loads no
+	// module worker from a blob for a page that was opened from disk.
+	Object.assign(globalThis, { importScripts: undefined });
+	// loadPyodide() has no option that takes the bytes, so its two requests are answered from memory.
+	Object.assign(globalThis, { fetch: async (url: URL) => unpack(files[url.pathname.split("/").at(-1)!]!) });
+	try {
+		const loadPyodide = (await importFile("pyodide.mjs"))["loadPyodide"] as (options: object) => Promise<Pyodide>;
+		const createPyodideModule = (await importFile("pyodide.asm.mjs"))["default"];
+		return await loadPyodide({ ...PYODIDE_OPTIONS, indexURL: "file:///pyodide/", createPyodideModule, lockFileContents: lock });
+	} finally {
+		Object.assign(globalThis, { fetch });
+	}
+}
+
+/** The type matters only for the WebAssembly module. */
+function unpack(base64: string): Response {
+	const text = atob(base64);
+	const bytes = new Uint8Array(text.length);
+	for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+	const stream = new Response(bytes).body!.pipeThrough(new DecompressionStream("gzip"));
+	return new Response(stream, { headers: { "content-type": "application/wasm" } });
+}
