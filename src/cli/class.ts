@@ -8,7 +8,6 @@ import * as parse from "../config/values.ts";
 import type { Cluster } from "../lab/cluster/cluster.ts";
 import { Classroom } from "../lab/programs/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../lab/programs/programs.ts";
-import { firstFreePort } from "../platform/free-ports.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
 import { builtInNodeCommand, runCluster } from "./cluster.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
@@ -87,12 +86,15 @@ function defaultStudentName(): string {
 }
 
 /** Runs a cluster, and adds a node to it for each student who connects. */
-async function teach(config: ClassConfig, mayMoveVisitors: boolean): Promise<void> {
+async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void> {
 	const { port, http, "base-port": basePort, "data-dir": folder } = config;
-	const visitors = mayMoveVisitors ? await findVisitorsPort(config) : config.visitors;
+	const { visitors, "public-url": publicUrl } = config;
+	// A proxy expects the page at one port, so then it must not move either.
+	const portCount = isDefaultPort && publicUrl === null ? VISITORS_PORTS_TRIED : 1;
+	const visitorsPorts = visitors === null ? [] : Array.from({ length: portCount }, (_, index) => visitors + index);
 	const allIds = Array.from({ length: BUILT_IN_NODES + MAX_STUDENTS }, (_, index) => programNodeId(basePort, index));
 	const ids = allIds.filter((id, index) => index < BUILT_IN_NODES || id + PORT_OFFSET <= 65_535);
-	const invitation = new Invitation({ ...config, visitors });
+	const invitation = new Invitation(config);
 	const open = async (cluster: Cluster, { relay }: Programs): Promise<Classroom> => {
 		const classroom = new Classroom({
 			relay,
@@ -118,17 +120,9 @@ async function teach(config: ClassConfig, mayMoveVisitors: boolean): Promise<voi
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
 	// Every student may learn of a built-in node and dial it.
 	const nodeOptions = new Map(Object.entries({ "data-dir": folder, "max-links": String(2 * MAX_STUDENTS) }));
-	const access = { visitors, "public-url": config["public-url"], "http-host": config["http-host"], "http-allow": config["http-allow"] };
-	const lesson = { ids, open, onReady: () => invitation.announce() };
+	const access = { "public-url": publicUrl, "http-host": config["http-host"], "http-allow": config["http-allow"] };
+	const lesson = { ids, open, visitorsPorts, onReady: (chosenPort: number | null) => invitation.announce(chosenPort) };
 	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);
-}
-
-/** Returns the default port of the page for browsers, or the next free one. If all are in use, the class runs without that page. */
-async function findVisitorsPort({ visitors, port, http }: ClassConfig): Promise<number | null> {
-	const candidates = Array.from({ length: VISITORS_PORTS_TRIED }, (_, index) => visitors! + index);
-	const free = await firstFreePort(candidates.filter((candidate) => candidate !== port && candidate !== http));
-	if (free === undefined) process.stderr.write(`port ${visitors} is in use, so browsers cannot join: give another with --visitors\n`);
-	return free ?? null;
 }
 
 /** How students join. It follows the address of this machine, which changes when a laptop joins the room's Wi-Fi. */
@@ -147,20 +141,20 @@ class Invitation {
 	}
 
 	/** Prints the invitation now, and again whenever the address changes. */
-	announce(): void {
-		this.#print();
+	announce(visitorsPort: number | null): void {
+		this.#print(visitorsPort);
 		setInterval(() => {
 			const host = reachableAddress(this.#config["public-url"]);
 			if (host === this.#host) return;
 			this.#host = host;
 			process.stderr.write("the address of this machine has changed; ");
-			this.#print();
+			this.#print(visitorsPort);
 			this.onChange();
 		}, ADDRESS_CHECK_INTERVAL_MS).unref();
 	}
 
-	#print(): void {
-		const { visitors, "public-url": publicUrl } = this.#config;
+	#print(visitors: number | null): void {
+		const publicUrl = this.#config["public-url"];
 		const browser = visitors === null ? [] : [`or, without installing anything, in a browser: ${reachableUrl(visitors, publicUrl)}`];
 		const ownNode = `To join with a node of their own, they add: -- ${EXAMPLE_COMMAND}`;
 		process.stderr.write(`${["students join with this command:", `  ${this.command}`, ...browser, ownNode].join("\n\n")}\n`);

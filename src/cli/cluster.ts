@@ -5,7 +5,7 @@ import { checkCluster, MAX_CLUSTER_NODES, CLUSTER_OPTIONS, type ClusterConfig, c
 import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../http/serve.ts";
-import type { Host } from "../http/visitors.ts";
+import type { Host, VisitorsOptions } from "../http/visitors.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../lab/cluster/cluster.ts";
 import type { Member } from "../lab/cluster/conditions.ts";
 import { type NodeEvents, type NodeProcess, startOwnNode } from "../lab/cluster/node-process.ts";
@@ -31,8 +31,10 @@ interface ClassOptions {
 	readonly ids: readonly number[];
 	/** Lets students add their nodes. */
 	readonly open: (cluster: Cluster, programs: Programs) => Promise<Classroom>;
-	/** Called once all ports are open. */
-	readonly onReady: () => void;
+	/** The ports to try for the page for browsers, in place of --visitors. */
+	readonly visitorsPorts: readonly number[];
+	/** Called once all ports are open, with that of the page for browsers. */
+	readonly onReady: (visitorsPort: number | null) => void;
 }
 
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
@@ -96,13 +98,17 @@ export async function runCluster(
 
 	// 2. Start the web servers and the output on the terminal.
 	const dashboard = await startDashboard(config, cluster);
-	const visitors = await openVisitors(config, cluster, dashboard.nodes, classroom, (text) => warn(text)).catch(async (error: unknown) => {
-		// An open server would keep the process alive.
-		await dashboard.close();
-		throw error;
-	});
+	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
+	const visitors = await openVisitors(config, ports, { cluster, nodes: dashboard.nodes, classroom, warn: (text) => warn(text) }).catch(
+		async (error: unknown) => {
+			// An open server would keep the process alive.
+			await dashboard.close();
+			throw error;
+		},
+	);
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
-	lesson?.onReady();
+	dashboard.visitorsPort = visitors?.port ?? null;
+	lesson?.onReady(dashboard.visitorsPort);
 	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop });
 	warn = (text) => output.report(text, "warn");
 
@@ -183,16 +189,17 @@ function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashbo
 		});
 }
 
-/** With --visitors, serves the page on which browsers become nodes. Their connections are forwarded to the nodes of the cluster. */
-async function openVisitors(
-	config: ClusterConfig,
-	cluster: Cluster,
-	nodes: WatchedNodes,
-	classroom: Classroom | undefined,
-	warn: (text: string) => void,
-) {
-	const { visitors: port, from, to } = config;
-	if (port === null) return undefined;
+interface VisitorsDependencies {
+	readonly cluster: Cluster;
+	readonly nodes: WatchedNodes;
+	readonly classroom: Classroom | undefined;
+	readonly warn: (text: string) => void;
+}
+
+/** Serves the page on which browsers become nodes, on the first of the ports that is free. Their connections are forwarded to the nodes of the cluster. */
+async function openVisitors(config: ClusterConfig, ports: readonly number[], { cluster, nodes, classroom, warn }: VisitorsDependencies) {
+	const { from, to } = config;
+	if (ports.length === 0) return undefined;
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
@@ -201,8 +208,7 @@ async function openVisitors(
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
 	};
-	return startVisitors({
-		port,
+	const options: Omit<VisitorsOptions, "port"> = {
 		publicUrl: config["public-url"],
 		allowedHosts: config["http-allow"],
 		warn,
@@ -210,7 +216,13 @@ async function openVisitors(
 		attend,
 		classNetwork: classroom && (() => classroom.network),
 		connect: (id, request, socket, head) => forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
-	}).catch(explainBusyPort("give visitors another one with --visitors"));
+	};
+	const open = async (port: number) => ({ ...(await startVisitors({ ...options, port })), port });
+	for (const port of ports.slice(0, -1)) {
+		const server = await open(port).catch(() => null);
+		if (server !== null) return server;
+	}
+	return open(ports.at(-1)!).catch(explainBusyPort("give visitors another one with --visitors"));
 }
 
 /** Reserves a port for the HTTP server of each node. Other clusters do not get these ports while this process runs. */

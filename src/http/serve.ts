@@ -73,6 +73,8 @@ export class Dashboard {
 	readonly url: string;
 	/** Lists the latest visitors. The code that opens the page for visitors sets this. */
 	visitors: () => readonly Host[] = () => [];
+	/** See HttpOptions.visitors. A class changes it if the port that it wanted is in use. */
+	visitorsPort: number | null | undefined;
 	readonly nodes: WatchedNodes;
 	readonly history: History;
 	readonly #server: HttpServer;
@@ -81,6 +83,7 @@ export class Dashboard {
 
 	constructor(server: HttpServer, nodes: readonly NodeAddress[], options: HttpOptions) {
 		this.url = server.url;
+		this.visitorsPort = options.visitors;
 		this.nodes = new WatchedNodes(nodes);
 		this.history = new History(this.nodes, options.findsFile);
 		this.#server = server;
@@ -90,7 +93,8 @@ export class Dashboard {
 	/** Returns null if there is no such route. */
 	async answer(request: HttpRequest): Promise<HttpResponse | null> {
 		const { method, path } = request;
-		const { cluster, visitors } = this.#options;
+		const { cluster } = this.#options;
+		const visitors = this.visitorsPort;
 		const [first = "", second = ""] = path;
 		const localApi = this.nodes.list.find(({ api }) => api !== undefined)?.api;
 		if (path.length === 1 && localApi !== undefined && isNodeEndpoint(first))

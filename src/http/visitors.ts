@@ -53,7 +53,7 @@ export interface NetworkInfo {
 	readonly is_class: boolean;
 }
 
-interface VisitorsOptions {
+export interface VisitorsOptions {
 	readonly port: number;
 	/** The value of --public-url. */
 	readonly publicUrl: string | null;

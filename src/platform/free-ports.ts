@@ -28,20 +28,9 @@ export function createPortAllocator(rowLength: number, { lowest, highest }: { re
 	};
 }
 
-/** Returns the first of these ports that can be opened on all interfaces; undefined if there is none. */
-export async function firstFreePort(ports: readonly number[]): Promise<number | undefined> {
-	for (const port of ports) {
-		const server = await tryListen(port, "0.0.0.0");
-		if (server === undefined) continue;
-		await once(server.close(), "close");
-		return port;
-	}
-	return undefined;
-}
-
 /** Returns undefined if the port cannot be opened, usually because it is in use. */
-async function tryListen(port: number, host = "127.0.0.1"): Promise<Server | undefined> {
-	const server = createServer().listen(port, host);
+async function tryListen(port: number): Promise<Server | undefined> {
+	const server = createServer().listen(port, "127.0.0.1");
 	try {
 		await once(server, "listening");
 		return server;

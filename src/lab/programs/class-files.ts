@@ -1,42 +1,15 @@
 // The files that a class keeps in its folder: class.json, from which it continues after a restart,
 // and the teacher's table of results (results-table.ts).
 import { join } from "node:path";
+import { CommandError } from "../../cli/shutdown.ts";
 import { attempt } from "../../common/attempt.ts";
-import type { Find } from "../../http/finds.ts";
-import { fieldsOf, listOf, parseLike } from "../../http/schema.ts";
+import { fieldsOf, listOf } from "../../http/schema.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { formatResults } from "./results-table.ts";
+import { type ClassData, parseRecord, type StudentRecord } from "./student-record.ts";
 
 /** Changes within this time are saved together. */
 const SAVE_DELAY_MS = 250;
-
-/** What class.json stores about a student. The example is the schema: see parseLike(). */
-const RECORD = {
-	id: 0,
-	name: "",
-	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
-	key: "",
-	/** The latest result: the highest level of the judge that the node passes, and the first rule that it breaks. */
-	level: 0,
-	next: "",
-	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
-	rules: [false],
-	/** When each level was first passed, in Unix seconds, beginning with level 1. */
-	passed: [0],
-	/** How the student's program exited, with its last output; "" if it has not. */
-	ended: "",
-};
-
-export type StudentRecord = typeof RECORD;
-
-export function newRecord(name: string): StudentRecord {
-	return parseLike(RECORD, { name });
-}
-
-export interface ClassData {
-	readonly records: readonly StudentRecord[];
-	readonly finds: readonly Find[];
-}
 
 export class ClassFiles {
 	/** The file name and the separator of each table of results. */
@@ -60,12 +33,16 @@ export class ClassFiles {
 		return [...this.#tables.keys()].map((name) => join(this.#folder, name));
 	}
 
-	/** Returns the students of an earlier run in the same folder. */
+	/** Returns the students of an earlier run in the same folder. Rejects if the file is damaged, since the next save would erase its results. */
 	async load(): Promise<StudentRecord[]> {
-		const text = (await readIfPresent(join(this.#folder, "class.json")))?.toString() ?? "";
+		const file = join(this.#folder, "class.json");
+		// trim() also removes the byte-order mark that an editor may have added.
+		const text = (await readIfPresent(file))?.toString().trim() ?? "";
 		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
+		if (text !== "" && !Array.isArray(students))
+			throw new CommandError(`${file} is not a list of students in JSON: repair it, or remove it to start a new class`);
 		return listOf(students)
-			.map((raw) => parseLike(RECORD, raw))
+			.map(parseRecord)
 			.filter(({ id }) => id > 0);
 	}
 

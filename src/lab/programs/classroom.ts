@@ -10,13 +10,14 @@ import type { Find } from "../../http/finds.ts";
 import { listOf, numberOf, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
-import { ClassFiles, newRecord, type StudentRecord } from "./class-files.ts";
+import { ClassFiles } from "./class-files.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
 import type { ClassNetwork, JoinRequest, LinkEvent, StudentMessage } from "./messages.ts";
 import { FIRST_EXPONENT } from "./observed-node.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
 import { StudentConnection } from "./student-connection.ts";
+import { newRecord, type StudentRecord } from "./student-record.ts";
 
 /** Limits the connections that have not asked to join yet. A whole class connects at once after the teacher's program has restarted. */
 const MAX_PENDING_CONNECTIONS = 256;

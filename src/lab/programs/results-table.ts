@@ -1,7 +1,7 @@
 // Formats the results of a class as CSV (RFC 4180) for a spreadsheet. Students choose their names
 // and can send any text as a rule, so no text may become a formula ("CSV injection").
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
-import type { ClassData } from "./class-files.ts";
+import type { ClassData } from "./student-record.ts";
 
 const COLUMNS = ["name", "node", "level passed", "levels passed at", "next rule", "primes found"];
 /** Without it, Excel reads the file in the system's legacy code page and garbles accents. */

@@ -1,7 +1,7 @@
 // The teacher's side of a class, with plain sockets as students: their node ids, their results, and what the page shows.
 import { once } from "node:events";
 import { watch } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -271,4 +271,9 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 	expect(renamed.length).toBeLessThan(100);
 	classroom = await openClass();
 	expect(classroom.students).toMatchObject([{ next: "rule 1000", rules: [true, false] }]);
+});
+
+test("a class.json that was damaged in an editor stops the class instead of being overwritten", async () => {
+	await writeFile(join(folder, "class.json"), '{"students": [{"id": 11, "name": "anna"},]}');
+	await expect(openClass()).rejects.toThrow(/class\.json is not a list of students.*repair it/);
 });

@@ -1,7 +1,7 @@
 // The teacher's table of results, as spreadsheets read it.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { newRecord } from "../../../src/lab/programs/class-files.ts";
+import { newRecord } from "../../../src/lab/programs/student-record.ts";
 import { formatResults } from "../../../src/lab/programs/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
