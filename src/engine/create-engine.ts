@@ -1,7 +1,7 @@
 // Implements the Engine (engine.ts) as a pool of child processes, called compute processes. Requests wait in a queue, and processes are started on
 // demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in another one. After a crash, new processes
 // use slower but safer code. While the machine cannot run processes, the pool tries again after growing pauses.
-import { type Engine, EngineError, type EngineOptions, NoProcessError, type TestOptions } from "./engine.ts";
+import { type Engine, EngineError, type EngineOptions, type FactorProgress, NoProcessError, type TestOptions } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
@@ -21,6 +21,8 @@ const SAVE_BYTES_PER_DAY = 3e9;
 /** Short tests are sent to a busy process in advance, so that it does not idle and can run several of them side by side. */
 const MAX_PREFETCHED_JOBS = 20;
 const SHORT_JOB_SECONDS = 2;
+/** For shorter work it does not matter to the user that it could be faster. */
+const MIN_SECONDS_TO_LOG_SLOWNESS = 600;
 
 const ACTIVITY = { test: "testing", factor: "factoring", verify: "verifying", certify: "certifying" } as const;
 
@@ -88,6 +90,9 @@ class Pool {
 	/** No process is started while this timer runs. */
 	#pause: NodeJS.Timeout | undefined;
 	#closed = false;
+	/** Why the processes are slower than they could be. It is logged once, when that first matters. */
+	#whySlow: string | undefined;
+	#hasLoggedSlowness = false;
 
 	constructor(options: EngineOptions) {
 		this.#options = options;
@@ -183,6 +188,7 @@ class Pool {
 				this.#failedStarts = 0;
 				return this.#options.onLog?.("compute processes start again");
 			case "ready":
+				this.#whySlow ??= report.whySlow;
 				return this.#options.onReady?.(report);
 			case "log":
 				return this.#options.onLog?.(report.line);
@@ -193,6 +199,7 @@ class Pool {
 			case "progress": {
 				const { id, progress } = report;
 				this.costs.recordProgress(progress);
+				this.#logSlowness(progress);
 				const job = worker.jobs.get(id);
 				if (job === undefined) return;
 				job.isInStageTwo = progress.kind === "P-1 stage 2";
@@ -221,6 +228,14 @@ class Pool {
 			case "failed":
 				return this.#finishJob(worker, report.id, (job) => job.reject(new EngineError(report.reason)));
 		}
+	}
+
+	#logSlowness(progress: FactorProgress): void {
+		if (this.#whySlow === undefined || this.#hasLoggedSlowness) return;
+		const seconds = progress.kind === "TF" ? progress.secondsToGo : (progress.iterations * progress.msPerIteration) / 1_000;
+		if (seconds < MIN_SECONDS_TO_LOG_SLOWNESS) return;
+		this.#hasLoggedSlowness = true;
+		this.#options.onLog?.(`this work takes a fifth longer than it could, or more, without machine code; ${this.#whySlow}`);
 	}
 
 	#finishJob(worker: Worker, id: number, settle: (job: Job) => void): void {

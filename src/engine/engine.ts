@@ -82,6 +82,8 @@ export interface KernelReport {
 	readonly kernels: readonly string[];
 	/** Why other kernels cannot be used. */
 	readonly refused: readonly string[];
+	/** Set if the user could make the work faster: the cause and the remedy. */
+	readonly whySlow?: string | undefined;
 }
 
 /** LL: the Lucas-Lehmer test. PRP: the Fermat probable-prime test to base 3. */

@@ -22,7 +22,7 @@ export const MAX_LANE_EXPONENT = 339_000;
 
 /** The largest exponent for trial factoring. 2p then fits into 32 bits. */
 export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;
-/** The maximum size of a factor. The WebAssembly kernels hold it in two words of 48 bits, and need some of these bits for intermediate results. */
+/** The maximum size of a factor. The kernels hold it in two doubles, and need some of their bits for intermediate results. */
 export const MAX_FACTOR_BITS = 85;
 /** k is counted in doubles, which are exact up to 2^53. */
 export const MAX_K_BITS = 53;

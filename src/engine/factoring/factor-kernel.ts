@@ -7,10 +7,11 @@
 import { EngineError } from "../engine.ts";
 import { compileKernel } from "../host/flags.ts";
 import { powerOfTwo } from "../integers/primes.ts";
-import { FACTOR_VARIANTS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
-import { MAX_FACTOR_BITS } from "../limits.ts";
+import { FACTOR_GROUP_SIZE as GROUP_SIZE, FACTOR_VARIANTS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
+import { type KernelChoice, MAX_FACTOR_BITS } from "../limits.ts";
+import { openNativeLibrary } from "../native/native-library.ts";
 import { createDoubleTester } from "./double-powers.ts";
-import { createMontgomeryTester, type MontgomeryKernel } from "./montgomery-powers.ts";
+import { createDekkerTester, createIntegerTester } from "./montgomery-powers.ts";
 
 /** A function of a kernel that tests whether 2^p = 1 modulo q, with its limits and its speed. */
 export interface FactorTest {
@@ -43,6 +44,18 @@ export interface CandidateTester {
 	mayContainFactor(list: number, count: number): boolean;
 }
 
+/** Calls a test. The addresses are offsets in the memory of the sieve. */
+export type TestFunction = (parameters: number, list: number, count: number) => void;
+
+/** The tests with fused multiply-add. squaringNs is the time of testTwoDoubles. */
+function testsWithDoubles(squaringNs: number): readonly Omit<FactorTest, "tester">[] {
+	return [
+		{ name: "testOneDouble", bits: 49, squaringNs: 0.28 * squaringNs },
+		{ name: "testTwoDoubles", bits: 75, minBits: 48, squaringNs },
+		{ name: "testLongDoubles", bits: MAX_FACTOR_BITS, minBits: 74, squaringNs: 1.12 * squaringNs },
+	];
+}
+
 /** The tests of each kernel, the fastest first. Section 11 of docs/ARITHMETIC.md derives the limits of those named after doubles. */
 const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester">[]>> = {
 	"native-factor-512": [
@@ -50,22 +63,23 @@ const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester
 		{ name: "testOneWord", bits: FACTOR_WORD_BITS.native - 1, squaringNs: 0.007 },
 		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.015 },
 	],
-	"factor-fma-256": [
-		{ name: "testOneDouble", bits: 49, squaringNs: 0.011 },
-		{ name: "testTwoDoubles", bits: 67, minBits: 48, squaringNs: 0.044 },
-		{ name: "testLongDoubles", bits: 72, minBits: 66, squaringNs: 0.047 },
-		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.06 },
-	],
+	"native-factor-fma-512": testsWithDoubles(0.018),
+	"native-factor-fma-256": testsWithDoubles(0.03),
+	"factor-fma-256": testsWithDoubles(0.036),
 	"factor-128": [
 		// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
 		{ name: "testOneWord", bits: FACTOR_WORD_BITS.singleDouble - 3, squaringNs: 0.12 },
 		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 	],
 };
-/** The sieve uses up to this many odd primes for a segment of the maximum length. More would take longer than the tests that they save. */
-const SIEVE_PRIMES = 9_000;
+/**
+ * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast test, more would take longer than the tests that they
+ * save. Before a slower one it uses all that it has.
+ */
+const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
+const MAX_FAST_SQUARING_NS = 0.015;
 
-interface KernelExports extends MontgomeryKernel {
+interface KernelExports extends Record<FactorTest["name"], TestFunction> {
 	readonly memory: WebAssembly.Memory & { grow(pages: number): number };
 	readonly LIST: WebAssembly.Global;
 	makePrimes(): void;
@@ -76,8 +90,6 @@ interface KernelExports extends MontgomeryKernel {
 const PAGE_BYTES = 65_536;
 /** The maximum number of candidates that the sieve processes at once. */
 export const MAX_SEGMENT_LENGTH = 262_144;
-/** The tests process the list in groups whose size divides this number. */
-const GROUP_SIZE = 64;
 /** See Candidates. */
 const LIST_OFFSET = 2 ** 52;
 
@@ -103,13 +115,24 @@ export class FactorKernel {
 		// Growing the memory invalidates existing views, so it is grown before they are created.
 		const page = memory.grow(1) * PAGE_BYTES;
 		this.#doubles = new Float64Array(memory.buffer);
-		const createTester = (test: FactorTest["name"]): CandidateTester =>
-			test === "testOneWord" || test === "testTwoWords"
-				? createMontgomeryTester(test, name, this.#wasm)
-				: createDoubleTester(test, memory, page);
-		this.tests = TESTS[name].map((test) => ({ ...test, tester: createTester(test.name) }));
+		const parameters = new Float64Array(memory.buffer, page);
+		const createMontgomeryTester = isNative(name) ? createIntegerTester : createDekkerTester;
+		this.tests = TESTS[name].map((test) => {
+			const create = test.name.includes("Double") ? createDoubleTester : createMontgomeryTester;
+			return { ...test, tester: create(this.#testFunction(test.name), test.name.startsWith("testOne"), parameters) };
+		});
 		this.#wasm.makePrimes();
 		if (!this.tests.every((test) => this.#passesSelfTest(test))) throw new EngineError(`${name}: its results in the self-test were wrong`);
+	}
+
+	#testFunction(test: FactorTest["name"]): TestFunction {
+		if (!isNative(this.name)) return this.#wasm[test];
+		const library = openNativeLibrary(this.name);
+		if ("reason" in library) throw new EngineError(`${this.name}: ${library.reason}`);
+		// The machine code works in the WebAssembly kernel's memory, but needs absolute addresses.
+		const base = library.addressOf(this.#wasm.memory.buffer);
+		const entry = Reflect.get(library.entries, test);
+		return (parameters, list, count) => void entry(base, base + BigInt(parameters), base + BigInt(list), count);
 	}
 
 	/** Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the largest candidate may be twice the smallest. */
@@ -120,7 +143,8 @@ export class FactorKernel {
 
 	/** Prepares the search for one exponent and segment length. The returned function is valid until the next call of this method. */
 	createFinder({ exponent, modulus, length }: { exponent: number; modulus: number; length: number }, test: FactorTest): Finder {
-		this.#wasm.setExponent(exponent, modulus, Math.ceil((SIEVE_PRIMES * length) / MAX_SEGMENT_LENGTH));
+		const primes = test.squaringNs <= MAX_FAST_SQUARING_NS ? SIEVE_PRIMES.beforeFastTest : SIEVE_PRIMES.all;
+		this.#wasm.setExponent(exponent, modulus, Math.ceil((primes * length) / MAX_SEGMENT_LENGTH));
 		const { tester } = test;
 		tester.setExponent(exponent);
 		const list = this.#wasm.LIST.value;
@@ -145,12 +169,12 @@ export class FactorKernel {
 	}
 
 	/** For self-tests: whether the test reports a hit in a group that has the known factor at this index. With index -1, the group does not contain it. */
-	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number): boolean {
+	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number, distance = 2n): boolean {
 		const list = this.#wasm.LIST.value;
 		for (let j = 0; j < GROUP_SIZE; j++) this.#doubles[list / Float64Array.BYTES_PER_ELEMENT + j] = LIST_OFFSET + j;
 		tester.setExponent(exponent);
-		const first = factor - 2n * BigInt(index);
-		tester.setCandidates({ first, distance: 2n, last: first + 2n * BigInt(GROUP_SIZE - 1) });
+		const first = factor - distance * BigInt(index);
+		tester.setCandidates({ first, distance, last: first + distance * BigInt(GROUP_SIZE - 1) });
 		return tester.mayContainFactor(list, GROUP_SIZE);
 	}
 
@@ -185,9 +209,14 @@ function instantiate(name: FactorKernelName): KernelExports {
 	}
 }
 
-/** Returns the fastest kernel that works here, optionally without machine code or fused multiply-add. Throws EngineError if there is none. */
-export function loadFactorKernel({ native = true, fused = true } = {}): FactorKernel {
-	const names = FACTOR_VARIANTS.filter(({ name, fusedMultiplyAdd }) => (native || !isNative(name)) && (fused || !fusedMultiplyAdd));
+/**
+ * Returns the fastest kernel that works here, optionally without fused multiply-add. If the user chose a squaring kernel, it uses machine code only if that
+ * does, and with vectors no wider. Throws EngineError if there is none.
+ */
+export function loadFactorKernel({ choice = "auto", fused = true }: { choice?: KernelChoice; fused?: boolean } = {}): FactorKernel {
+	const isAllowed = (name: string): boolean =>
+		!isNative(name) || !(choice.startsWith("wasm") || (choice === "native-256" && name.endsWith("512")));
+	const names = FACTOR_VARIANTS.filter(({ name, fusedMultiplyAdd }) => isAllowed(name) && (fused || !fusedMultiplyAdd));
 	const reasons: string[] = [];
 	for (const { name } of names) {
 		try {

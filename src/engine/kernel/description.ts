@@ -23,7 +23,7 @@ export type Operation = PortableOperation | NativeIntegerOperation | LaneMove;
 
 /** These exist in WebAssembly and in machine code, and apply to each lane separately. */
 type PortableOperation =
-	| ("add" | "sub" | "mul" | "and" | "addIntegers" | "subIntegers")
+	| ("add" | "sub" | "mul" | "div" | "and" | "addIntegers" | "subIntegers")
 	/** a * b + c */
 	| "multiplyAdd"
 	/** c - a * b */

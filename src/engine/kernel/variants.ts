@@ -31,9 +31,14 @@ export const LANE_VARIANTS = [
 	{ name: "native-lanes-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: true },
 ] as const satisfies readonly Variant[];
 
-/** Kernels for trial factoring. Those in WebAssembly also contain the sieve. */
+/**
+ * Kernels for trial factoring, the fastest first. Those in WebAssembly also contain the sieve.
+ * native-factor-512 computes with integers (AVX-512 IFMA), and the others with doubles.
+ */
 export const FACTOR_VARIANTS = [
 	{ name: "native-factor-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: true },
+	{ name: "native-factor-fma-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: true },
+	{ name: "native-factor-fma-256", lanes: 4, fusedMultiplyAdd: true, independentLanes: true },
 	{ name: "factor-fma-256", lanes: 4, fusedMultiplyAdd: true, independentLanes: true },
 	{ name: "factor-128", lanes: 2, fusedMultiplyAdd: false, independentLanes: true },
 ] as const satisfies readonly Variant[];
@@ -58,7 +63,7 @@ export function lanesOf(kernel: KernelName | LaneKernelName): number {
 }
 
 /**
- * Offsets in bytes of the parameters and the result of a factoring kernel (generator/factor-powers.ts). The kernel gets a list of numbers j, stored as
+ * Offsets in bytes of the parameters and the result of the tests in generator/montgomery-powers.ts. The kernel gets a list of numbers j, stored as
  * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. For machine code, `high` is in units of 2^52.
  */
 export const FACTOR_PARAMETERS = {
@@ -77,3 +82,29 @@ export const FACTOR_PARAMETERS = {
 
 /** Bits per word of a candidate. Machine code uses `native`. In WebAssembly a word is a double: `double` if a candidate takes two, `singleDouble` if one. */
 export const FACTOR_WORD_BITS = { native: 52, double: 48, singleDouble: 51 } as const;
+
+/** The tests of candidates read their list in groups whose size divides this number. */
+export const FACTOR_GROUP_SIZE = 64;
+
+/** The same as FACTOR_PARAMETERS, for the tests in generator/double-powers.ts. */
+export const DOUBLE_PARAMETERS = {
+	/** A vector that contains 0 if there is a factor. */
+	result: 0,
+	low: 64,
+	high: 72,
+	distance: 80,
+	/** The kernel begins with `start`, a power of 2, and squares it for each of the last `steps` bits of `exponent`. These two are integers. */
+	start: 88,
+	steps: 96,
+	exponent: 104,
+	/** Constants that round to multiples of W and V, and the same minus a few W or V. */
+	roundToW: 112,
+	roundBelowW: 120,
+	roundToV: 128,
+	roundBelowV: 136,
+	/** From here on, the kernel keeps five doubles for each candidate of a batch. */
+	state: 192,
+} as const;
+
+/** The number of candidates in a batch. Their state fits the L1 cache. */
+export const DOUBLE_TEST_BATCH = 512;

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
-import { KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
+import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
 /** Each function for the host has two entry points, with the calling conventions of the two systems. These are the prefixes of their names. */
 export const ENTRY_PREFIXES = { linux: "kernel_", win32: "windows_" } as const;
@@ -24,7 +24,9 @@ const TRANSFORM_SIGNATURES = {
 	loadGroup: ["i32"],
 	readGroup: ["i32"],
 } as const;
-const FACTOR_SIGNATURES = { testOneWord: ["pointer", "pointer", "i32"], testTwoWords: ["pointer", "pointer", "i32"] } as const;
+const TEST = ["pointer", "pointer", "i32"] as const;
+const MONTGOMERY_SIGNATURES = { testOneWord: TEST, testTwoWords: TEST } as const;
+const DOUBLE_SIGNATURES = { testOneDouble: TEST, testTwoDoubles: TEST, testLongDoubles: TEST } as const;
 
 /** `needs` names the instructions that the processor must have, for an error message. */
 const LIBRARIES = {
@@ -32,10 +34,12 @@ const LIBRARIES = {
 	"native-512": { signatures: TRANSFORM_SIGNATURES, needs: "AVX-512" },
 	"native-lanes-256": { signatures: TRANSFORM_SIGNATURES, needs: "AVX2 and FMA" },
 	"native-lanes-512": { signatures: TRANSFORM_SIGNATURES, needs: "AVX-512" },
-	"native-factor-512": { signatures: FACTOR_SIGNATURES, needs: "AVX-512 IFMA" },
+	"native-factor-512": { signatures: MONTGOMERY_SIGNATURES, needs: "AVX-512 IFMA" },
+	"native-factor-fma-512": { signatures: DOUBLE_SIGNATURES, needs: "AVX-512" },
+	"native-factor-fma-256": { signatures: DOUBLE_SIGNATURES, needs: "AVX2 and FMA" },
 } as const satisfies Record<NativeName, unknown>;
 
-export type TransformName = Exclude<NativeName, "native-factor-512">;
+export type TransformName = Exclude<NativeName, FactorKernelName>;
 type Ffi = typeof import("node:ffi");
 type NativeEntry = (globals: bigint, ...args: readonly (number | bigint)[]) => bigint;
 
@@ -49,6 +53,8 @@ interface NativeLibrary<Name extends NativeName> {
 
 interface Refusal {
 	readonly reason: string;
+	/** What the user can do about it, if anything. */
+	readonly remedy?: string;
 }
 
 /** Libraries stay open, because looking up their functions takes a millisecond. */
@@ -65,9 +71,10 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
 	if ((platform !== "linux" && platform !== "win32") || arch !== "x64") return { reason: `not for ${platform} on ${arch}` };
 	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
-	if (!existsSync(file)) return { reason: `${file} is missing` };
+	if (!existsSync(file)) return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	const ffi = loadFfi();
-	if (ffi === undefined) return { reason: `Node ${process.versions.node} has no node:ffi` };
+	if (ffi === undefined)
+		return { reason: `Node ${process.versions.node} has no node:ffi`, remedy: "use Node 26 or newer, from https://nodejs.org" };
 	try {
 		const library = new ffi.DynamicLibrary(file);
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });
@@ -83,7 +90,8 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 			systemFunctions: Object.entries(SYSTEM_FUNCTIONS).map(([name, index]) => [index, system?.getSymbol(name) ?? 0n]),
 		};
 	} catch (error) {
-		return { reason: error instanceof Error ? error.message : String(error) };
+		const reason = error instanceof Error ? error.message : String(error);
+		return { reason, remedy: "install the program where the system allows machine code, which a file system mounted with noexec does not" };
 	}
 }
 

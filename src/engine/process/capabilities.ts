@@ -5,7 +5,7 @@ import { Factoring } from "../factoring/factoring.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { CostModel } from "../host/cost-model.ts";
 import { CRASH_LIMITS } from "../host/flags.ts";
-import { findKernels, laneKernel } from "../squaring/kernels.ts";
+import { findKernels, laneKernel, whySlow } from "../squaring/kernels.ts";
 import { type LaneKernelName, lanesOf } from "../kernel/variants.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
@@ -29,10 +29,14 @@ export async function findCapabilities(settings: ComputeSettings, onLog: (line: 
 	await plans.read();
 	const squarers = new SquarerSource({ threads, kernels, isNamed, memoryBytes, slotShare, plans, onRefused: onLog });
 	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
-	const loadKernel = () => loadFactorKernel({ native: allowsNative && (choice === "auto" || choice === "native"), fused: allowsFused });
+	const loadKernel = () => loadFactorKernel({ choice: allowsNative ? choice : "wasm-fma-256", fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
 	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels) : undefined;
-	const report: KernelReport = { kernels: kernels.first === undefined ? ["bigint"] : kernels.usable, refused: kernels.refused };
+	const report: KernelReport = {
+		kernels: kernels.first === undefined ? ["bigint"] : kernels.usable,
+		refused: kernels.refused,
+		whySlow: allowsNative && !isNamed ? whySlow() : undefined,
+	};
 	return { report, squarers, factoring, costs, lanes };
 }
 

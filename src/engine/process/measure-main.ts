@@ -34,7 +34,7 @@ const FACTOR_BITS = 66;
 function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<KernelReport | BenchRow> {
 	const report = kernelsFor(choice);
 	yield report;
-	const factorKernel = loadFactorKernel({ native: choice === "auto" || choice === "native" });
+	const factorKernel = loadFactorKernel({ choice });
 	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
 		const { length, kernel, msPerIteration } = tune(exponent, { threads, kernels: report.kernels });
 		// The candidates are 2kp + 1, so that range contains 2^64 / p values of k.

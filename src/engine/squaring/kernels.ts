@@ -19,6 +19,12 @@ export function findKernels({ native }: { readonly native: boolean }): { readonl
 	return { kernels, refused };
 }
 
+/** Returns why this process cannot use machine code and what would help, if the user can change that. */
+export function whySlow(): string | undefined {
+	const library = openNativeLibrary("native-256");
+	return "remedy" in library ? `${library.reason}: ${library.remedy}` : undefined;
+}
+
 export function availableKernels(): KernelName[] {
 	return findKernels({ native: true }).kernels;
 }

@@ -38,7 +38,7 @@ export function candidateFor({ exponent, k }: KnownFactor): bigint {
 }
 
 /** 2^ORDER = 1 modulo each prime r with r - 1 | ORDER. */
-const ORDER = 720_720;
+export const ORDER = 720_720;
 const PRIMES = Array.from({ length: ORDER }, (_, i) => i + 2).filter((r) => r > 2 && ORDER % (r - 1) === 0 && isPrime(r));
 
 /** Returns a random odd number with this many bits, and an exponent for which it divides 2^exponent - 1. */

@@ -3,16 +3,17 @@ import { describe, expect, it } from "vitest";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { FactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { findFactor, worthwhileK } from "../../../src/engine/factoring/trial-factoring.ts";
-import { FACTOR_VARIANTS } from "../../../src/engine/kernel/variants.ts";
+import { FACTOR_VARIANTS, isNative } from "../../../src/engine/kernel/variants.ts";
 import { seeded } from "../reference.ts";
-import { oddDivisor } from "./known-factors.ts";
+import { oddDivisor, ORDER } from "./known-factors.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 
-const library = openNativeLibrary("native-factor-512");
-if ("reason" in library) process.stderr.write(`machine code left out: ${library.reason}\n`);
-const kernels = FACTOR_VARIANTS.filter(({ name }) => name !== "native-factor-512" || !("reason" in library)).map(
-	({ name }) => new FactorKernel(name),
-);
+const kernels = FACTOR_VARIANTS.flatMap(({ name }) => {
+	const library = isNative(name) ? openNativeLibrary(name) : {};
+	if (!("reason" in library)) return new FactorKernel(name);
+	process.stderr.write(`${name} left out: ${String(library.reason)}\n`);
+	return [];
+});
 const [kernel] = kernels as [FactorKernel];
 const rows: readonly { exponent: number; factor: string }[] = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
@@ -47,6 +48,25 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 				const index = Math.floor(random() * 64);
 				expect(each.detects(row, test, index), `${row.factor} divides 2^${row.exponent} - 1, ${test.name}`).toBe(true);
 				expect(each.detects({ ...row, exponent: row.exponent - 1 }, test, index), `${row.factor}, ${test.name}`).toBe(false);
+			}
+		}
+	});
+
+	it("finds divisors at both ends of the widest range of one call, with the largest and the smallest start values", () => {
+		const random = seeded(11);
+		for (const test of each.tests.filter(({ name }) => name.includes("Double"))) {
+			const smallest = (test.minBits ?? 40) + 2;
+			for (let round = 0; round < 400; round++) {
+				const bits = round % 2 === 0 ? test.bits : smallest + Math.floor(random() * (test.bits + 1 - smallest));
+				const { factor } = oddDivisor(bits, random);
+				// The divisor is the last of 64 candidates and almost twice the first, or it is the first and the last is almost twice as large.
+				const index = bits === test.bits || round % 4 === 1 ? 63 : 0;
+				const distance = 2n * BigInt(Math.floor(Number(factor) / (index === 0 ? 127 : 253)));
+				// The leading bits of the exponent give the start value: mostly the largest that is allowed, or one more.
+				const firstBits = (factor - BigInt(index) * distance).toString(2).length;
+				const leading = firstBits + (test.name === "testOneDouble" ? 48 : 88) - Math.floor(random() ** 4 * 40);
+				const exponent = ORDER * Math.ceil((leading * 2 ** 23) / ORDER);
+				expect(each.detects({ factor, exponent }, test, index, distance), `${factor}, ${exponent}, ${test.name}`).toBe(true);
 			}
 		}
 	});

@@ -8,7 +8,7 @@ import { seeded } from "../reference.ts";
 import { FactorKernel, type FactorTest } from "../../../src/engine/factoring/factor-kernel.ts";
 import { findFactor } from "../../../src/engine/factoring/trial-factoring.ts";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
-import { FACTOR_VARIANTS } from "../../../src/engine/kernel/variants.ts";
+import { FACTOR_VARIANTS, isNative } from "../../../src/engine/kernel/variants.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { candidateFor, knownFactors, oddDivisor, stageTwoFactors } from "./known-factors.ts";
@@ -17,8 +17,8 @@ const COUNT = Number(process.argv[2] ?? 200);
 const DIVISORS = 20_000;
 let wrong = 0;
 for (const { name } of FACTOR_VARIANTS) {
-	const library = openNativeLibrary("native-factor-512");
-	if (name === "native-factor-512" && "reason" in library) print(`${name} left out: ${library.reason}`);
+	const library = isNative(name) ? openNativeLibrary(name) : {};
+	if ("reason" in library) print(`${name} left out: ${String(library.reason)}`);
 	else wrong += await countMistakes(new FactorKernel(name));
 }
 const engine = await createEngine({ workers: availableParallelism(), threads: 1, onLog: print });

@@ -15,8 +15,7 @@ const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
 /** The other primes below this limit have many multiples, which are removed eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
-/** The parameters of the full test (../generator/factor-powers.ts), which is compiled into the same module. Its constants are at address 1024. */
-export const NUMBERS: usize = 512;
+/** The full test is compiled into the same module, and has its constants at address 1024. */
 const PRIMES: usize = 2048;
 /** Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. r divides q if j = root - slope * residue modulo r. */
 const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;

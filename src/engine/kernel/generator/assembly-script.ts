@@ -12,6 +12,7 @@ const BUILT_INS: Readonly<Partial<Record<Operation, string>>> = {
 	add: "f64x2.add",
 	sub: "f64x2.sub",
 	mul: "f64x2.mul",
+	div: "f64x2.div",
 	multiplyAdd: "f64x2.relaxed_madd",
 	negativeMultiplyAdd: "f64x2.relaxed_nmadd",
 	max: "f64x2.relaxed_max",

@@ -1,5 +1,6 @@
 // The build script for the kernels, the SIMD code that squares and factors. It writes NAME.wasm into dist/kernels for each WebAssembly kernel (with
 // --source also its AssemblyScript), and for each kernel in machine code NAME.so for Linux and NAME.dll for Windows, whatever system it runs on.
+// If the arguments name kernels, it builds only these.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { createMemoryStream, main } from "assemblyscript/asc";
@@ -12,23 +13,28 @@ import { compileModule } from "../../native/compiler/module.ts";
 import { writeAtomically } from "../../../platform/atomic-file.ts";
 import { FACTOR_VARIANTS, isNative, KERNELS_FOLDER, LANE_VARIANTS, type Variant, VARIANTS } from "../variants.ts";
 import { printAssemblyScript } from "./assembly-script.ts";
-import { describeFactorPowers } from "./factor-powers.ts";
+import { describeDoublePowers } from "./double-powers.ts";
 import { describeKernel } from "./kernel-source.ts";
+import { describeMontgomeryPowers } from "./montgomery-powers.ts";
 
 /** 4 GiB. A transform uses only as much of it as it needs. */
 const MAX_PAGES = 65_536;
 /** Pages of 64 KiB for trial factoring: the tables of primes, the sieve, and the list of candidates. */
 const FACTOR_PAGES = 48;
-/** Options of the AssemblyScript compiler, for the factoring kernels that contain the sieve, and for assembly/double-powers.ts. */
+/** Options of the AssemblyScript compiler for the factoring kernels. */
 const FACTOR_OPTIONS = `-O2 --runtime stub --noAssert --disableWarning 201 --initialMemory ${FACTOR_PAGES} --enable simd --enable relaxed-simd`;
-const DOUBLE_POWERS_OPTIONS = "-O2 --runtime stub --noAssert --importMemory --initialMemory 1 --enable simd --enable relaxed-simd";
 /** The suffix of libraries that have been replaced while a process on Windows was using them. */
 const OLD_SUFFIX = ".old";
 
-for (const variant of [...VARIANTS, ...LANE_VARIANTS]) await build(variant, describeKernel(variant), transformOptions(variant));
+const names = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
+const isWanted = ({ name }: Variant): boolean => names.length === 0 || names.includes(name);
+for (const variant of [...VARIANTS, ...LANE_VARIANTS].filter(isWanted))
+	await build(variant, describeKernel(variant), transformOptions(variant));
 const sieve = await readAssembly("factor-sieve");
-for (const variant of FACTOR_VARIANTS) await build(variant, describeFactorPowers(variant), FACTOR_OPTIONS, `${sieve}\n`);
-await compile("double-powers", expandHalves(await readAssembly("double-powers")), DOUBLE_POWERS_OPTIONS);
+for (const variant of FACTOR_VARIANTS.filter(isWanted)) {
+	const describe = variant.name.includes("-fma-") ? describeDoublePowers : describeMontgomeryPowers;
+	await build(variant, describe(variant), FACTOR_OPTIONS, `${sieve}\n`);
+}
 // Replaced libraries that are still in use cannot be removed. The next build tries again.
 const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD_SUFFIX));
 await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
@@ -36,16 +42,6 @@ await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
 /** Reads a handwritten AssemblyScript file. Its decorators are written as comments, because TypeScript's tools reject them on functions. */
 async function readAssembly(name: string): Promise<string> {
 	return (await readFile(new URL(`../assembly/${name}.ts`, import.meta.url), "utf8")).replaceAll("/* @inline */", "@inline");
-}
-
-/** Duplicates each line of code that contains $, once for each half of a 256-bit vector: `x$` becomes `x_0` and `x_1`. */
-function expandHalves(source: string): string {
-	const codeLineWithDollar = /^(?!\s*\/\/).*\$.*$/gm;
-	return source.replace(codeLineWithDollar, (line) => {
-		const halves = [0, 1].map((half) => line.replaceAll("$", `_${half}`));
-		// V8 joins two 128-bit operations into one of 256 bits only if the upper half is stored first.
-		return (line.trim().startsWith("v128.store") ? halves.toReversed() : halves).join("\n");
-	});
 }
 
 /** Optimisation level 1, because higher levels reorder the code so that registers spill. */

@@ -108,6 +108,7 @@ const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector
 	add: ["vaddpd"],
 	sub: ["vsubpd"],
 	mul: ["vmulpd"],
+	div: ["vdivpd"],
 	max: ["vmaxpd"],
 	and: ["vandpd"],
 	addIntegers: ["vpaddq"],

@@ -2,7 +2,7 @@
 // modulo q. Each lane has its own q, and computes a power x of 2 by repeated squaring and doubling.
 //
 // Each square is reduced by Montgomery's method (P. L. Montgomery 1985). Numbers consist of one or two words, q = q0 + W q1 and x = x0 + W x1. For
-// machine code (AVX-512 IFMA) W is 2^52, and for WebAssembly, which computes with doubles, 2^51 or 2^48. With v = 1 / q modulo W, one word needs:
+// machine code (AVX-512 IFMA) W is 2^52, and for WebAssembly without fused multiply-add, 2^51 or 2^48. With v = 1 / q modulo W, one word needs:
 //
 //   m = x^2 v modulo W,   x := (x^2 - m q) / W      The division is exact, because m q has the same lowest word as x^2.
 //
@@ -14,7 +14,7 @@ import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
 /** Processing this many independent vectors together was the fastest. The list of candidates must be padded to a multiple of 64 (8 vectors of 8 lanes). */
 const VECTORS = 8;
-/** Where the operations of these vectors are interleaved, each vector starts this many operations after the previous one. This distance was the fastest. */
+/** The operations of these vectors are interleaved: each vector starts this many operations after the previous one. This distance was the fastest. */
 const INTERLEAVE_LAG = 6;
 /** The first approximation of 1 / q modulo W is q, whose lowest 3 bits are correct. Each step of Newton's method doubles the number of correct bits. */
 const INITIAL_BITS = 3;
@@ -28,7 +28,7 @@ interface PowerSteps {
 }
 
 /** The emitted functions get the address of the parameters (`numbers`), and a list of `count` numbers j. FACTOR_PARAMETERS describes how j determines q. */
-export function describeFactorPowers(variant: Variant): Description {
+export function describeMontgomeryPowers(variant: Variant): Description {
 	const e = new Emitter(variant);
 	for (const hasTwoWords of [false, true]) {
 		const name = hasTwoWords ? "testTwoWords" : "testOneWord";
@@ -53,8 +53,8 @@ function emitTests(e: Emitter, hasTwoWords: boolean): void {
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
 		const step = e.avx512 ? e.mask("stepAddress", 0) : e.broadcast("stepAddress");
 		const squares = powers.map((each) => (): void => each.square(step));
-		// Without fused multiply-add, a step is so long that the processor does not reach the next vector's operations early enough.
-		e.interleave(squares, INTERLEAVE_LAG, e.avx512 || !e.fusedMultiplyAdd);
+		// Also in WebAssembly: a step is so long that the processor would not reach the next vector's operations early enough.
+		e.interleave(squares, INTERLEAVE_LAG, true);
 		e.line(`stepAddress += ${BYTES_PER_DOUBLE};`);
 	});
 	// One vector collects the results of all candidates. If a lane is close to 0, the host looks for the factor among them.
@@ -153,13 +153,11 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 	};
 	/** Returns sum + a * b exactly, provided that the upper bits cancel. */
 	const addExactly = (sum: Vector, a: Vector, b: Vector): Vector => {
-		if (e.fusedMultiplyAdd) return e.addProduct(sum, a, b);
 		const [product, rest] = exactProduct(a, b);
 		return e.add(e.add(sum, product), rest);
 	};
 	/** Returns c - a * b exactly, provided that the lower bits cancel. */
 	const subExactly = (c: Vector, a: Vector, b: Vector): Vector => {
-		if (e.fusedMultiplyAdd) return e.subProduct(c, a, b);
 		const [product, rest] = exactProduct(a, b);
 		return e.sub(e.sub(c, rest), product);
 	};
@@ -179,7 +177,7 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 		for (let known = INITIAL_BITS; known < bits; known *= 2) v = splitProduct(v, e.sub(e.constant(2), splitProduct(q0, v, 1).low), 1).low;
 		const x0 = e.variable(broadcastNumber(e, "start"));
 		const x1 = e.variable(zero);
-		if (!e.fusedMultiplyAdd) [q0, q1, v].forEach(splitInHalves);
+		for (const value of [q0, q1, v]) splitInHalves(value);
 		const square = (step: Vector): void => {
 			const first = splitProduct(x0, x0, 1);
 			const m = splitProduct(first.low, v, 1).low;
