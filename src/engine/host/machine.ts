@@ -46,9 +46,13 @@ export function cpuSeconds(): number {
 const MEMORY_SHARE = 1 / 4;
 const MIB = 2 ** 20;
 
-/** Default memory for P-1, from the memory of the machine or of the container in which this process runs. */
+/** Default memory for P-1. */
 export function defaultMemoryMib(): number {
+	return Math.floor((memoryBytes() * MEMORY_SHARE) / MIB);
+}
+
+/** The memory of the machine, or of the container in which this process runs. */
+export function memoryBytes(): number {
 	// Without a limit, this is 0 or larger than any memory.
-	const limit = process.constrainedMemory();
-	return Math.floor((Math.min(totalmem(), limit || Number.POSITIVE_INFINITY) * MEMORY_SHARE) / MIB);
+	return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 }

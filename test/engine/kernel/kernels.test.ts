@@ -2,10 +2,11 @@
 import { setFlagsFromString } from "node:v8";
 import { expect, test } from "vitest";
 import { REVECTORIZE_FLAG } from "../../../src/engine/host/flags.ts";
-import { isNative, type KernelName, LANE_VARIANTS, type LaneKernelName, VARIANTS } from "../../../src/engine/kernel/variants.ts";
+import { isNative, type KernelName, LANE_VARIANTS, type LaneKernelName, lanesOf, VARIANTS } from "../../../src/engine/kernel/variants.ts";
 import { Emitter } from "../../../src/engine/kernel/generator/emitter.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
+import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
 import { isLong } from "../../long.ts";
@@ -51,6 +52,15 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 }
+
+test.each(isLong ? Array.from({ length: 13 }, (_, i) => i + 4) : [16])("the fastest kernel: %i threads", (threads) => {
+	const seed = Date.now();
+	const kernel = availableKernels()[0]!;
+	// Some of these have fewer groups than threads, and others many more.
+	const shapes = [20_480, 24_576, 28_672].flatMap((length) => shapesFor(length, lanesOf(kernel))).filter(({ groups }) => groups >= 8);
+	const random = seeded(seed);
+	checkAgainstBigInt(kernel, shapes[Math.floor(random() * shapes.length)]!, threads, random, seed);
+});
 
 test.each(laneVariants)("$name: squares and subtracts 2 in every lane, at every length up to 1280 in every shape", ({ name, lanes }) => {
 	const seed = Date.now();

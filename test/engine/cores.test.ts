@@ -1,0 +1,82 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, cpus, tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { divideCores, possibleDivisions, preferFewerTests } from "../../src/engine/cores.ts";
+import { countLinuxCores, physicalCores } from "../../src/platform/physical-cores.ts";
+
+const dataDir = mkdtempSync(join(tmpdir(), "gimps-cores-"));
+afterAll(() => rmSync(dataDir, { recursive: true }));
+
+const listed = (cores: number, maxWorkers: number): string =>
+	possibleDivisions(cores, maxWorkers)
+		.map(({ workers, threads }) => `${workers}x${threads}`)
+		.join(" ");
+
+describe("the division of cores into workers and threads", () => {
+	it.each([
+		[2, 99, "1x2 2x1"],
+		[7, 99, "1x7 7x1"],
+		[12, 99, "1x12 2x6 3x4 4x3 6x2 12x1"],
+		[12, 3, "1x12 2x6 3x4"],
+		[8, 0, "1x8"],
+		[64, 2, "2x16"],
+		[64, 9, "4x16 5x12 6x10 7x9 8x8 9x7"],
+	])("of %i cores, with room for %i tests, is one of %s", (cores, maxWorkers, expected) => {
+		expect(listed(cores, maxWorkers)).toBe(expected);
+	});
+
+	it("never uses more cores, tests or threads than allowed", () => {
+		for (let cores = 1; cores <= 200; cores++) {
+			for (const maxWorkers of [1, 3, 10, 500]) {
+				const divisions = possibleDivisions(cores, maxWorkers);
+				expect(divisions.length).toBeGreaterThan(0);
+				expect(divisions.filter(({ workers, threads }) => workers * threads > cores || workers > maxWorkers || threads > 16)).toEqual([]);
+			}
+		}
+	});
+
+	it("has the fewest tests that cost less than a tenth of the throughput", () => {
+		const divisions = possibleDivisions(4, 4);
+		expect(preferFewerTests(divisions, [93, 97, 100]).division).toEqual({ workers: 1, threads: 4 });
+		expect(preferFewerTests(divisions, [80, 97, 100])).toEqual({ division: { workers: 2, threads: 2 }, share: 0.97 });
+		expect(preferFewerTests(divisions, [60, 80, 100]).division).toEqual({ workers: 4, threads: 1 });
+	});
+
+	it("gives each short test one core, without a measurement", async () => {
+		const choice = await divideCores({ cores: 3, exponent: 1_000_003, dataDir, onMeasure: () => expect.unreachable() });
+		expect(choice).toMatchObject({ workers: 3, threads: 1 });
+	});
+
+	it("stays as an earlier start has stored it", async () => {
+		const key = `${cpus()[0]?.model.trim() ?? process.arch}, 6 cores, exponents near 2^27`;
+		writeFileSync(join(dataDir, "cores.json"), JSON.stringify({ [key]: { workers: 2, threads: 3 } }));
+		const choice = await divideCores({ cores: 6, exponent: 160_000_003, dataDir, onMeasure: () => expect.unreachable() });
+		expect(choice).toMatchObject({ workers: 2, threads: 3 });
+	});
+
+	it("is measured for long tests if the file is damaged, and stored unless the machine is busy", { tags: "long" }, async () => {
+		writeFileSync(join(dataDir, "cores.json"), "{");
+		let measurements = 0;
+		const { workers, threads, reason } = await divideCores({ cores: 2, exponent: 20_000_000, dataDir, onMeasure: () => measurements++ });
+		expect([measurements, workers * threads]).toEqual([1, 2]);
+		expect(readFileSync(join(dataDir, "cores.json"), "utf8").includes(`"threads": ${threads}`), reason).toBe(!reason.includes("busy"));
+	});
+});
+
+describe("physical cores", () => {
+	it("are those with an allowed logical core that is online", () => {
+		const siblings: Record<string, string> = { 0: "0,4", 1: "1,5", 2: "2,6", 4: "0,4", 5: "1,5", 8: "8" };
+		const read = (path: string): string => {
+			const text = path.startsWith("/proc") ? "Name:\tnode\nCpus_allowed_list:\t0-1,4-5,8-9\n" : siblings[/cpu(\d+)/.exec(path)![1]!];
+			if (text === undefined) throw new Error("ENOENT");
+			return text;
+		};
+		expect(countLinuxCores(read)).toBe(3);
+	});
+
+	it("are at least one, and at most the logical ones", () => {
+		expect(physicalCores()).toBeGreaterThanOrEqual(1);
+		expect(physicalCores()).toBeLessThanOrEqual(availableParallelism());
+	});
+});
