@@ -67,7 +67,7 @@ export async function divideCores(request: Request): Promise<CoreChoice> {
 	if (divisions.length > 1) request.onMeasure();
 	const rates = divisions.length > 1 ? await measureAll(divisions, request) : [1];
 	if (rates === undefined) {
-		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? divisions.at(-1)!;
+		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? divisions[divisions.length - 1]!;
 		return { ...usual, reason: "a guess, because the machine is too busy for a measurement; the next start tries again" };
 	}
 	const { division, share } = preferFewerTests(divisions, rates);

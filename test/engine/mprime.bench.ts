@@ -64,7 +64,7 @@ function listWork(kind: string): Work[] {
 		case "cores":
 			return (options["processor-time"] ? [] : (exponents ?? [160_000_003])).flatMap((exponent) => {
 				const neighbours = [exponent];
-				while (neighbours.length < cores) neighbours.push(primeFrom(neighbours.at(-1)! + 1));
+				while (neighbours.length < cores) neighbours.push(primeFrom(Math.max(...neighbours) + 1));
 				return [
 					{ name: `PRP, M${exponent}, ${cores} workers`, exponents: neighbours },
 					{ name: `PRP, M${exponent}, ${cores} threads`, exponents: [exponent], threads: cores },

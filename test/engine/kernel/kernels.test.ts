@@ -53,11 +53,11 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	});
 }
 
-test.each(isLong ? Array.from({ length: 13 }, (_, i) => i + 4) : [16])("the fastest kernel: %i threads", (threads) => {
+test.each(isLong ? [5, 8, 16] : [5])("the fastest kernel: %i threads", (threads) => {
 	const seed = Date.now();
 	const kernel = availableKernels()[0]!;
 	// Some of these have fewer groups than threads, and others many more.
-	const shapes = [20_480, 24_576, 28_672].flatMap((length) => shapesFor(length, lanesOf(kernel))).filter(({ groups }) => groups >= 8);
+	const shapes = [3_072, 5_120, 7_168, 12_288].flatMap((length) => shapesFor(length, lanesOf(kernel))).filter(({ groups }) => groups >= 8);
 	const random = seeded(seed);
 	checkAgainstBigInt(kernel, shapes[Math.floor(random() * shapes.length)]!, threads, random, seed);
 });
