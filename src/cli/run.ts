@@ -40,15 +40,18 @@ async function runNode(config: NodeConfig): Promise<void> {
 	let isStopping = false;
 	/** Signals and messages that arrive while the node is starting wait for it. If the start fails, they are dropped. */
 	const whenStarted = (action: (daemon: Daemon) => unknown): void => void starting.then(action, () => {});
-	const stop = async (daemon: Daemon): Promise<void> => {
+	const stop = async (daemon: Daemon, exitCode = 0): Promise<void> => {
 		isStopping = true;
 		await daemon.stop();
 		await closeLog();
-		process.exit(0);
+		process.exit(exitCode);
 	};
 	/** Handles --exit-when-done. Also restarts the node if its key is "spent", that is, no longer usable for signing. It then gets a new key. */
 	const supervise = async (daemon: Daemon): Promise<void> => {
-		if (config["exit-when-done"]) void daemon.done().then(() => stop(daemon));
+		if (config["exit-when-done"]) {
+			void daemon.done().then(() => stop(daemon));
+			void daemon.gaveUp().then(() => stop(daemon, 1));
+		}
 		await daemon.keySpent();
 		if (isStopping) return;
 		await daemon.stop();

@@ -34,7 +34,7 @@ import type { Logger } from "./reports/log.ts";
 import type { LogName } from "./reports/log-lines.ts";
 import { withReloading } from "./respond-file.ts";
 import { SharedChecks } from "./shared-checks.ts";
-import { SystemClock, unixSeconds } from "./system-clock.ts";
+import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
 /** Keeps a worker busy: it tests up to eight small exponents at a time, and the next ones should already be waiting. */
@@ -81,6 +81,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		isListedComposite: (exponent): boolean => lists.isListedComposite(exponent),
 		secondsPerTest: (exponent) => searchEngine.estimateSeconds(exponent),
 		shareDone: (exponent): number => tests.shareDone(exponent),
+		clockLagMs,
 		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
 	});
 
@@ -189,7 +190,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		},
 		signatures: createVerifier(feed),
 		engine: {
-			test: ({ exponent, kind }) => tests.test(exponent, kind),
+			test: ({ exponent, kind, isConfirmation }) => tests.test(exponent, kind, isConfirmation),
 			cancel: ({ exponent }) => tests.cancel(exponent),
 			check: ({ exponent }) => tests.check(exponent),
 		},
@@ -202,7 +203,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	});
 	const engines = [searchEngine, checkEngine];
 	const workDone = () => ({ tests: tests.testsDone, squarings: searchEngine.squarings() + checkEngine.squarings() });
-	return { core, driver, clock, transport, conditioner, engines, tests, sharedChecks, database, lists, recorder, workDone };
+	return { core, driver, clock, transport, conditioner, engines, tests, proofs, sharedChecks, database, lists, recorder, workDone };
 }
 
 /** The folder for this node's own files, such as its key and its database. */

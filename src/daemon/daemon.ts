@@ -95,6 +95,10 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
+	if (core.shared !== null) {
+		const saves = await resources.searchEngine.savedTests();
+		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
+	}
 	driver.feed({ type: "loaded" });
 	void node.lists.watch();
 
@@ -109,7 +113,9 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.shared?.journals.isKeyUnusable === true, 0),
+		keySpent: () => waitUntil(() => core.shared?.needsNewKey === true, 0),
+		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
+		gaveUp: () => waitUntil(() => core.shared?.mistakes.hasGivenUp === true, 0),
 		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
 		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
 			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks the cluster to test the primes that peers announce.
@@ -141,10 +147,10 @@ function maintain(
 	{ core, clock, engines, database, tests, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
-	// Delete, after a grace period, the save files of tests whose exponents have been resolved.
+	// Delete, after a grace period, the save files of tests whose exponents have been resolved, unless they are checks that will continue.
 	for (const engine of engines)
 		engine
-			.removeSupersededSaves((exponent) => core.isResolved(exponent))
+			.removeSupersededSaves((exponent) => core.isResolved(exponent) && core.shared?.scheduler.begun.has(exponent) !== true)
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.node.links.addressBook.addressesToStore() }, { durable: false }).catch(() => {});

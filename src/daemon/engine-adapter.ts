@@ -56,11 +56,11 @@ export class EngineAdapter {
 		this.#dependencies = dependencies;
 	}
 
-	/** Answers with the input "tested" or "test-failed", unless the test is cancelled. */
-	test(exponent: number, kind?: TestKind): void {
+	/** Answers with the input "tested" or "test-failed", unless the test is cancelled. isConfirmation: the second run of a prime that is already published. */
+	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
 		const test = { exponent, abort: new AbortController() };
 		this.#searchTests.set(exponent, test);
-		void this.#runSearchTest(test, kind);
+		void this.#runSearchTest(test, kind, isConfirmation);
 	}
 
 	cancel(exponent: number): void {
@@ -89,17 +89,18 @@ export class EngineAdapter {
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
 
-	async #runSearchTest(test: SearchTest, kind: TestKind | undefined): Promise<void> {
-		const { searchEngine, proofs, feed, triedElsewhere, onResidue, onFailure } = this.#dependencies;
-		const { exponent, abort } = test;
+	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {
+		const { proofs, feed, onResidue, onFailure } = this.#dependencies;
+		const { exponent } = test;
 		try {
 			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
-			test.result = this.#chooseKindAndProof(exponent, kind).then((plan) =>
-				searchEngine.test(exponent, { ...plan, triedElsewhere: triedElsewhere(exponent), signal: abort.signal, ...trackProgress(test) }),
-			);
+			test.result = this.#compute(test, kind, isConfirmation);
 			const result = await test.result;
 			this.testsDone++;
-			const proof = "proof" in result && result.proof !== undefined ? await proofs.addOwn(result.proof) : undefined;
+			const proof =
+				"proof" in result && result.proof !== undefined
+					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined)
+					: undefined;
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);
 			if (this.#removeIfCurrent(test)) feed({ type: "tested", exponent, outcome });
@@ -111,6 +112,19 @@ export class EngineAdapter {
 			onFailure("search-failed", error);
 			feed({ type: "test-failed", exponent });
 		}
+	}
+
+	/** The second run of a prime takes as long as the first. A prime with a proof needs no second opinion to be believed, so it is returned before that run. */
+	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
+		const { searchEngine, triedElsewhere } = this.#dependencies;
+		const { exponent, abort } = test;
+		const run = (request: TestOptions): Promise<TestResult> =>
+			searchEngine.test(exponent, { triedElsewhere: triedElsewhere(exponent), signal: abort.signal, ...trackProgress(test), ...request });
+		if (isConfirmation) return run({ kind: kind ?? "PRP", factorFirst: false });
+		const plan = await this.#chooseKindAndProof(exponent, kind);
+		if (plan.proof === undefined) return run(plan);
+		const result = await run({ ...plan, confirm: false });
+		return result.prime && result.proof === undefined ? run({ kind: result.kind }) : result;
 	}
 
 	/** Removes a test that has ended. Returns false if it was cancelled meanwhile. */
@@ -170,7 +184,8 @@ function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onO
 
 function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
 	if ("factor" in result) return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
-	return { kind: result.kind, res64: result.res64, shift: result.shift, ...(proof && { proof }) };
+	const { kind, res64, shift, isUnconfirmed } = result;
+	return { kind, res64, shift, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
 }
 
 /** Describes a running test for GET /state. Returns null before the engine's first report. */

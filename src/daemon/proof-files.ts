@@ -1,11 +1,13 @@
 // The node's folder of proof files. A proof lets other nodes verify a long primality test in a fraction of its time; they download it in pieces, by its
-// SHA-256 hash. When the proofs take too much space, the oldest are deleted, which does not affect the results. The files are:
+// SHA-256 hash. When the proofs take too much space, the oldest are deleted, those of other nodes first. That does not affect the results. The files are:
 //   M<exponent>-<power>.new   being written by a test of this node
-//   <hash>.part               being downloaded from a peer
+//   <hash>.part               being downloaded from a peer; the download continues after a restart
 //   <hash>.proof              complete, and either our own or verified; offered to peers
+//   <hash>.own                empty; marks a proof of this node, which its user may want to send to GIMPS
+//   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
-import { createReadStream, mkdirSync, readdirSync } from "node:fs";
-import { readdir, stat, statfs } from "node:fs/promises";
+import { createReadStream, mkdirSync, readdirSync, statSync } from "node:fs";
+import { copyFile, mkdir, readdir, stat, statfs, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
@@ -13,10 +15,10 @@ import { defaultPower, powerWithin, residueDiskBytes } from "../engine/proof-pow
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
-import { open, rename, rm, rmSync } from "../platform/retrying-files.ts";
+import { open, rename, rm } from "../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../search/limits.ts";
 import type { Proof } from "../search/payloads.ts";
-import type { ProofVerdict } from "../search/shared/events.ts";
+import type { PartialDownload, ProofVerdict } from "../search/shared/events.ts";
 
 /** The header of a proof file, see docs/ENGINE.md. Files with several proofs have an x in POWER, and do not match. */
 const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M(\d+)\n/;
@@ -40,7 +42,9 @@ interface ProofFilesOptions {
 export class ProofFiles {
 	readonly #options: ProofFilesOptions;
 	/** The hashes of the .part files. */
-	readonly #downloads = new Set<string>();
+	readonly #downloads: Set<string>;
+	/** The .part files that earlier runs have left. The search continues or drops each. */
+	readonly interrupted: readonly PartialDownload[];
 	/** The file operations of storePiece() and drop() run one after another. Resolves when the last one has ended. */
 	#queue: Promise<void> = Promise.resolve();
 
@@ -48,7 +52,8 @@ export class ProofFiles {
 		this.#options = options;
 		const { folder } = options;
 		mkdirSync(folder, { recursive: true });
-		for (const name of readdirSync(folder)) if (name.endsWith(".part")) rmSync(join(folder, name), { force: true });
+		this.#downloads = new Set(readdirSync(folder).flatMap((name) => /^(.+)\.part$/.exec(name)?.[1] ?? []));
+		this.interrupted = [...this.#downloads].map((hash) => ({ hash, bytes: statSync(this.#path(hash, "part")).size }));
 	}
 
 	/** Plans the proof of a new test. With power n it is verified about 2^n times faster than the test; a higher n needs more disk. Undefined if none fits. */
@@ -60,11 +65,14 @@ export class ProofFiles {
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 
-	/** Stores the finished proof of one of our tests under its hash. Returns undefined if that fails. */
-	async addOwn({ file, power }: ProofSummary): Promise<Proof | undefined> {
+	/** Stores the finished proof of one of our tests under its hash. Returns undefined if that fails. `prime` is the exponent, if it gives one. */
+	async addOwn({ file, power }: ProofSummary, prime?: number): Promise<Proof | undefined> {
 		try {
 			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
 			await rename(file, this.#path(hash, "proof"));
+			// The proof can be published even if the disk has no room for these.
+			await writeFile(this.#path(hash, "own"), "").catch((error: unknown) => this.#report(error));
+			if (prime !== undefined) await this.#keepForever(hash, prime).catch((error: unknown) => this.#report(error));
 			await this.#deleteOldest();
 			return { power, bytes: size, hash };
 		} catch (error) {
@@ -98,7 +106,7 @@ export class ProofFiles {
 	/** Deletes the download with this hash if there is one, otherwise the stored proof. */
 	drop(hash: string): void {
 		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
-		this.#enqueue(() => rm(path, { force: true }));
+		this.#enqueue(() => remove(path));
 	}
 
 	async #verify(exponent: number, hash: string): Promise<ProofVerdict> {
@@ -115,15 +123,22 @@ export class ProofFiles {
 		return { type: "holds", res64 };
 	}
 
-	/** Keeps the newest proofs that fit into the limits, and deletes the others. */
+	async #keepForever(hash: string, exponent: number): Promise<void> {
+		const folder = join(this.#options.folder, "primes");
+		await mkdir(folder, { recursive: true });
+		await copyFile(this.#path(hash, "proof"), join(folder, `M${exponent}.proof`));
+	}
+
+	/** Keeps the proofs that fit into the limits, our own and then the newest first, and deletes the others. */
 	async #deleteOldest(): Promise<void> {
 		const { folder } = this.#options;
-		const paths = (await readdir(folder)).filter((name) => name.endsWith(".proof")).map((name) => join(folder, name));
-		const files = await Promise.all(paths.map(async (path) => ({ path, stats: await stat(path) })));
+		const paths = new Set((await readdir(folder)).map((name) => join(folder, name)));
+		const proofs = [...paths].filter((path) => path.endsWith(".proof"));
+		const files = await Promise.all(proofs.map(async (path) => ({ path, isOwn: paths.has(markerOf(path)), stats: await stat(path) })));
 		let budget = await this.#usableBytes(files.reduce((sum, { stats }) => sum + stats.size, 0));
-		for (const { path, stats } of files.toSorted((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)) {
+		for (const { path, stats } of files.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn) || b.stats.mtimeMs - a.stats.mtimeMs)) {
 			budget -= stats.size;
-			if (budget < 0) await rm(path, { force: true });
+			if (budget < 0) await remove(path);
 		}
 	}
 
@@ -133,7 +148,7 @@ export class ProofFiles {
 		return Math.min(this.#options.maxBytes, (ownBytes + bavail * bsize) * MAX_SHARE_OF_FREE_DISK);
 	}
 
-	#path(hash: string, extension: "part" | "proof"): string {
+	#path(hash: string, extension: "part" | "proof" | "own"): string {
 		return join(this.#options.folder, `${hash}.${extension}`);
 	}
 
@@ -146,6 +161,14 @@ export class ProofFiles {
 		if (!(error instanceof EngineError || isSystemError(error))) throw error;
 		this.#options.onFailure(error);
 	}
+}
+
+function markerOf(path: string): string {
+	return path.replace(/\.proof$/, ".own");
+}
+
+async function remove(path: string): Promise<void> {
+	for (const each of new Set([path, markerOf(path)])) await rm(each, { force: true });
 }
 
 /** A cheap check of header and size before the verification, which could take days if a peer sent us the proof of a much larger exponent. */

@@ -23,5 +23,6 @@ function parsePrimeMessage(stored: unknown): PrimeMessage | null {
 /** Why the node must not use this key any more; null if it may. */
 export function whyRetired(stored: StoredState, ownKey: string): Retired | null {
 	if (stored.forks.some(({ key }) => key === ownKey)) return "forked";
+	if (stored.agenda?.mistakes.some(({ key }) => key === ownKey) === true) return "mistaken";
 	return stored.givenUpKey === ownKey ? "given-up" : null;
 }

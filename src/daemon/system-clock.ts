@@ -6,8 +6,12 @@ const MAX_TIMER_MS = 86_400_000;
 
 /** Converts a time of SystemClock.now() to Unix seconds. The two differ if the system's clock was set, or the machine suspended, since the start. */
 export function unixSeconds(milliseconds: number): number {
-	const driftSeconds = Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
-	return Math.round(milliseconds) / 1_000 + driftSeconds;
+	return Math.round(milliseconds) / 1_000 + clockLagMs() / 1_000;
+}
+
+/** How far Unix time is ahead of SystemClock.now(), in whole seconds so that the value does not jitter. */
+export function clockLagMs(): number {
+	return 1_000 * Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
 }
 
 export class SystemClock implements Clock {

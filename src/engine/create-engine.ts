@@ -6,6 +6,7 @@ import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
+import { savedTests } from "./saves/saved-tests.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
 import { ComputeProcess, type ProcessEnd } from "./process/compute-process.ts";
 import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./process/messages.ts";
@@ -37,6 +38,7 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 		verifyProof: (file, jobOptions) => pool.submit({ type: "verify", file }, jobOptions),
 		certify: (request, jobOptions) => pool.submit({ type: "certify", ...request }, jobOptions),
 		resumableKinds: (exponent) => (["LL", "PRP"] as const).filter((kind) => hasSave(dataDir, exponent, kind)),
+		savedTests: async () => (dataDir === null ? [] : savedTests(testsFolder(dataDir))),
 		async forgetFinishedTests(exponent) {
 			if (dataDir !== null) await removeFinishedSaves(testsFolder(dataDir), exponent);
 		},

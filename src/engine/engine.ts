@@ -26,6 +26,8 @@ export interface Engine {
 	forgetFinishedTests(exponent: number): Promise<void>;
 	/** The kinds of test that have been started for this exponent and can be resumed from a save. */
 	resumableKinds(exponent: number): readonly TestKind[];
+	/** The exponents with a save of a whole test or of P-1, each with the completed share of the test, from 0 to 1. */
+	savedTests(): Promise<readonly { readonly exponent: number; readonly done: number }[]>;
 	/** Removes the saves of exponents whose results are known from elsewhere, after a grace period that grows with the work in them (at most a month). */
 	removeSupersededSaves(isSuperseded: (exponent: number) => boolean): Promise<void>;
 	/** Estimated seconds that test() would take on this machine, based on the measurements so far. */

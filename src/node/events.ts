@@ -19,7 +19,7 @@ export interface RestoredCore {
 export type Input =
 	// Start and stop. "start" is the first input, exactly once.
 	| { readonly type: "start"; readonly restored: RestoredCore }
-	| Only<SharedInput, "restored-records" | "loaded" | "stop">
+	| Only<SharedInput, "restored-records" | "files-found" | "loaded" | "stop">
 	// The clock, and commands of the user. "rumour" starts a test broadcast.
 	| Only<NodeInput, "timer" | "rumour" | "sleep" | "wake-up" | "reset">
 	// Connections

@@ -11,6 +11,17 @@ export const WORK_PER_LEASE_MS = 20_000;
 export const MIN_LEASE_SECONDS = 60;
 /** Leases that claim to last longer are rejected. */
 export const MAX_LEASE_SECONDS = 3_600;
+export const DAY_MS = 86_400_000;
+
+/**
+ * A long test is likely to be interrupted, and too valuable to repeat. It is reserved in the journal
+ * (shared/reservations.ts). That is any test of over a minute, and on a fast machine also one that
+ * would take a minute on an ordinary one.
+ */
+export function isLongTest(exponent: number, seconds: number): boolean {
+	return seconds > (exponent < 750_000 ? 60 : 10);
+}
+
 /** A new lease reaches nearly all nodes within this time. */
 export const LEASE_PROPAGATION_MS = 3_000;
 /** As many blocks as the fastest machine takes at a time at the smallest exponents. */

@@ -152,13 +152,16 @@ export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): W
 	return [exponent, "P", power, bytes, hash];
 }
 
-/** The proofs that a batch describes, without those of an impossible size or power. */
+/** The proof that the record describes; undefined for another kind of record, or an impossible size or power. */
+export function proofIn([exponent, kind, power, bytes, hash]: WireRecord): PublishedProof | undefined {
+	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash)) return undefined;
+	const residueBytes = (power + 1) * Math.ceil(exponent / 8);
+	return bytes > residueBytes && bytes <= residueBytes + MAX_HEADER_BYTES ? { exponent, power, bytes, hash } : undefined;
+}
+
+/** The proofs that a batch describes. */
 export function proofsOf({ records }: Batch): PublishedProof[] {
-	return records.flatMap(([exponent, kind, power, bytes, hash]) => {
-		if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash)) return [];
-		const residueBytes = (power + 1) * Math.ceil(exponent / 8);
-		return bytes > residueBytes && bytes <= residueBytes + MAX_HEADER_BYTES ? [{ exponent, power, bytes, hash }] : [];
-	});
+	return records.flatMap((record) => proofIn(record) ?? []);
 }
 
 export function readProofPiece(value: unknown): ProofPiece | undefined {

@@ -36,7 +36,7 @@ export interface FinderRecord {
 	readonly keys: readonly string[];
 }
 
-/** The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders) and P (proof, see payloads.ts). */
+/** The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders), and those of notices.ts. */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
 /** The exponent and the kind count as fields. */

@@ -34,13 +34,14 @@ interface IdentityOptions {
 
 /**
  * Why a key can no longer be used. "forked": it has signed two different versions of its journal, the log of its results. "given-up": the database was lost,
- * and no peer could tell the node where that journal ends, so the next result might fork it.
+ * and no peer could tell the node where that journal ends, so the next result might fork it. "mistaken": it has signed a wrong result.
  */
-export type Retired = "forked" | "given-up";
+export type Retired = "forked" | "given-up" | "mistaken";
 
 const RETIREMENT_MESSAGES: Readonly<Record<Retired, (publicKey: string) => string>> = {
 	forked: (key) => `two nodes signed with this node's key ${key}, as happens when a data folder is copied, so nobody trusts it any more`,
 	"given-up": (key) => `the database for this node's key ${key} was lost, and no peer could tell what the node had signed with that key`,
+	mistaken: (key) => `this node has published a wrong result with its key ${key}, so nobody trusts that key any more`,
 };
 
 function identityPath(folder: string): string {

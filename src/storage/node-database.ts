@@ -106,7 +106,7 @@ export class NodeDatabase {
 			// The thread reads the next chunk while we handle this one. The catch() prevents an unhandled rejection if onChunk() throws.
 			next = lastId === null ? null : this.#request({ type: "records", afterId: lastId });
 			next?.catch(() => {});
-			if (records.rows.length > 0 || records.finders.length > 0) onChunk(records);
+			if (records.rows.length > 0 || records.finders.length > 0 || (records.notices?.length ?? 0) > 0) onChunk(records);
 			// Lets other events run. Node would otherwise handle one reply of the thread after another without a break.
 			await setImmediate();
 		}

@@ -43,7 +43,13 @@ const MIGRATIONS = [
 export const SCHEMA_VERSION = MIGRATIONS.length;
 
 /** The name under which each of these fields of StoredState is stored in the table "notes". */
-export const NOTES = { lostKey: "lost-ledger", givenUpKey: "given-up-key", standing: "standing", unwritten: "unwritten" } as const;
+export const NOTES = {
+	lostKey: "lost-ledger",
+	givenUpKey: "given-up-key",
+	standing: "standing",
+	unwritten: "unwritten",
+	agenda: "agenda",
+} as const;
 
 /** A note whose name is this prefix and a key says that the key is rejected, whether or not the note "standing" lists it. */
 export const REJECTED_PREFIX = "rejected ";
@@ -102,6 +108,7 @@ export function readSmallTables(
 	return {
 		standing: { known: known.filter((key) => !allWrong.has(key)), wrong: [...allWrong] },
 		unwritten: (parseJson("notes", notes.get(NOTES.unwritten)) ?? []) as readonly WireRecord[],
+		agenda: parseJson("notes", notes.get(NOTES.agenda)) as StoredState["agenda"],
 		lostKey: notes.get(NOTES.lostKey) ?? "",
 		givenUpKey: notes.get(NOTES.givenUpKey) ?? "",
 		lease: (parseJson("leases", readRows("leases")[0]?.[1]) ?? null) as StoredLease | null,

@@ -5,6 +5,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts";
+import { isNotice, type Notice } from "../search/notices.ts";
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packRecord, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
 import { type Change, StorageError } from "./types.ts";
@@ -110,8 +111,12 @@ export class Store {
 	records(afterId: number): RecordsChunk {
 		const rows = new Uint32Array((RECORDS_PER_CHUNK + MAX_RECORDS_PER_BATCH) * PACKED_NUMBERS);
 		const finders: PackedRecords["finders"][number][] = [];
+		const notices: Notice[] = [];
 		let count = 0;
-		const chunk = (lastId: number | null): RecordsChunk => ({ records: { rows: rows.slice(0, count * PACKED_NUMBERS), finders }, lastId });
+		const chunk = (lastId: number | null): RecordsChunk => ({
+			records: { rows: rows.slice(0, count * PACKED_NUMBERS), finders, notices },
+			lastId,
+		});
 		const sql = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
 		type Row = [number, number, number, string, string, string];
 		for (const [id, journalId, seq, sum, sig, text] of rowByRow<Row>(this.#database, sql, afterId, this.#lastBatchIdAtOpening)) {
@@ -121,12 +126,13 @@ export class Store {
 			assertIntact({ key: journal.key, seq, sum, sig, text });
 			const batch = toBatch({ text, sig });
 			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...credit, key: journal.index });
+			for (const record of batch.records.filter(isNotice)) notices.push({ key: journal.index, time: batch.time, record });
 			for (const record of recordsOf(batch)) {
 				const { kind, high, low, shift } = packRecord(record);
 				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
 				count++;
 			}
-			if (count >= RECORDS_PER_CHUNK) return chunk(id);
+			if (count + notices.length >= RECORDS_PER_CHUNK) return chunk(id);
 		}
 		return chunk(null);
 	}
@@ -148,6 +154,7 @@ export class Store {
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
 		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
+		if (change.agenda !== undefined) this.#setNote(NOTES.agenda, JSON.stringify(change.agenda));
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
 		if (change.isJournalRecovered === true) for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
 		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);

@@ -11,7 +11,7 @@ export interface Change extends SearchChange {
 }
 
 /** What the database contained when it was opened, apart from the batches. */
-export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" | "unwritten" | "lease"> {
+export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" | "unwritten" | "lease" | "agenda"> {
 	readonly primes: readonly StoredPrime[];
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */

@@ -128,18 +128,26 @@ test("a file with an unexpected hash is refused, even if it is valid; it can be 
 	expect(await nextInput()).toMatchObject({ verdict: { type: "holds" } });
 });
 
-test("the oldest proofs are deleted if there is no space, and unfinished downloads of an earlier run are removed", async () => {
+test("if there is no space, the proofs of others are deleted first, then the oldest, but never the copy of a prime's", async () => {
 	const files = open({}, 2.5 * CONTENT.length);
+	const file = join(folder, "M1.new");
 	const hashes: string[] = [];
+	await writeFile(join(folder, "newer and checked.proof"), CONTENT);
 	for (const byte of [1, 2, 3]) {
-		const content = Buffer.from(CONTENT);
-		content[0] = byte;
-		hashes.push(await addOwnProof(files, content));
+		await writeFile(file, Buffer.from(CONTENT).fill(byte));
+		hashes.push((await files.addOwn({ ...SUMMARY, file }, byte === 1 ? EXPONENT : undefined))!.hash);
 		await utimes(join(folder, `${hashes.at(-1)}.proof`), byte, byte);
 	}
-	await addOwnProof(files);
-	expect((await readdir(folder)).toSorted()).toEqual([`${hashes[2]}.proof`, `${HASH}.proof`].toSorted());
-	await writeFile(join(folder, "x.part"), "");
-	open();
-	expect(await readdir(folder)).not.toContain("x.part");
+	const kept = hashes.slice(1).flatMap((hash) => [`${hash}.proof`, `${hash}.own`]);
+	expect((await readdir(folder, { recursive: true })).toSorted()).toEqual(
+		[...kept, "primes", join("primes", `M${EXPONENT}.proof`)].toSorted(),
+	);
+});
+
+test("the unfinished downloads of an earlier run are listed, and can be dropped", async () => {
+	await writeFile(join(folder, "x.part"), "abc");
+	const files = open();
+	expect(files.interrupted).toEqual([{ hash: "x", bytes: 3 }]);
+	files.drop("x");
+	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
 });

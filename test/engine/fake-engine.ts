@@ -97,6 +97,10 @@ export class FakeEngine implements Engine {
 		this.#job(progress.exponent).options.onOverall?.(progress);
 	}
 
+	savedTests(): Promise<[]> {
+		return Promise.resolve([]);
+	}
+
 	resumableKinds(): readonly TestKind[] {
 		return [];
 	}

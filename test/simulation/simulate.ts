@@ -1,13 +1,19 @@
 // `npm run simulate -- --nodes N --minutes N --seed N` simulates a network with a shared search and ordinary failures in virtual time. It prints how much
-// of the work was useful, and how many bytes were sent. The same seed always gives the same figures.
+// of the work was useful, and how many bytes were sent. The same seed always gives the same figures. With --hunting it simulates tests of months instead (hunting/).
 import { parseArgs } from "node:util";
 import { Churn } from "./churn.ts";
+import { simulateHunting } from "./hunting/simulate-hunting.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { detectMutations, runStorms } from "./storm-runner.ts";
 import { WorkStats } from "./work-stats.ts";
 import { DOUBLE_CHECK_SHARE } from "../../src/search/limits.ts";
 
 const PROVE_ABOVE_SECONDS = 60;
+
+if (process.argv.includes("--hunting")) {
+	simulateHunting(process.argv.slice(2).filter((argument) => argument !== "--hunting"));
+	process.exit();
+}
 
 const { values } = parseArgs({
 	options: {

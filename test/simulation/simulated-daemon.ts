@@ -189,6 +189,7 @@ export class SimulatedDaemon implements Host {
 			secondsPerCheck: (exponent) => (looksUpLongTests && secondsPerTest(exponent) > MAX_CHECK_SECONDS ? 0 : SECONDS_PER_CHECK),
 			secondsPerTest,
 			shareDone: (exponent) => this.#engine.shareDone(exponent),
+			clockLagMs: () => -this.#errorMs,
 			isFactor,
 		});
 		this.#core = core;
@@ -243,7 +244,7 @@ export class SimulatedDaemon implements Host {
 
 	/** Like the command run: restarts the node if its key is spent, and ends it if it should exit when it is done. */
 	#supervise(): void {
-		const isKeySpent = this.#core.shared?.journals.isKeyUnusable === true;
+		const isKeySpent = this.#core.shared?.needsNewKey === true;
 		if (this.#isLeaving || !(isKeySpent || (this.options.exitsWhenDone === true && this.#core.isDone))) return;
 		this.#isLeaving = true;
 		const { clock } = this.#simulation;

@@ -97,6 +97,11 @@ export const LOG_LINES = {
 			sentence: (fact) =>
 				`ended its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: ${fact("why") === "settled" ? "the exponent has a result already" : "another node continues it"}`,
 		},
+		"test-continued": {
+			sentence: (fact) => `continues its test of 2^{exponent} - 1 at ${(100 * Number(fact("done"))).toFixed(2)} %`,
+		},
+		"prime-proved": { tone: "find", sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and confirms it by a second run" },
+		"second-run-agrees": { tone: "find", sentence: "confirmed by a Lucas-Lehmer test that 2^{exponent} - 1 is prime" },
 		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
 		"residue-confirmed": { text: "residue as others have it", tone: "news", sentence: "confirmed the result for 2^{exponent} - 1" },
 		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
@@ -139,6 +144,8 @@ export const LOG_LINES = {
 		"check-failed": { sentence: "had an error in a check: {err}" },
 		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
 		"own-journal-forked": { sentence: "stopped using its key, which has signed two versions of its journal: another node may be using it" },
+		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
+		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),
 } satisfies Readonly<Record<NodeEventName | SharedEventName, LogLine>>;

@@ -1,11 +1,11 @@
 // Cleans up the folder of saves (checkpoint files). It removes the saves of finished tests, those of tests whose results are known from elsewhere
 // ("superseded"), and temporary files left by dead processes. The residues that a test stored for its proof are removed with its saves.
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writerPidOf } from "../../platform/atomic-file.ts";
 import { isSystemError } from "../../platform/file-error.ts";
-import { open, rm } from "../../platform/retrying-files.ts";
-import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
+import { rm } from "../../platform/retrying-files.ts";
+import { namesIn, readSummary } from "./saved-tests.ts";
 
 /** The last save of a finished test answers repeated requests until the result is recorded elsewhere. If nobody removes it, it expires after this time. */
 const MAX_RETENTION_MS = 30 * 24 * 3600 * 1000;
@@ -14,11 +14,14 @@ const MAX_WRITE_MS = 60_000;
 
 /** Removes the saves of tests that ended long ago, and abandoned temporary files. Saves of unfinished tests are kept. */
 export async function removeOldSaves(folder: string): Promise<void> {
-	for (const name of await namesIn(folder)) {
+	const names = await namesIn(folder);
+	// The second run of a prime can take months, and the finished first run is needed until then.
+	const isBeingConfirmed = (name: string): boolean => names.some((other) => other.startsWith(`${name.split(".")[0]}-confirm`));
+	for (const name of names) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
 		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) await rm(path, { force: true });
-		if (name.endsWith(".save") && (await ageMs(path)) >= MAX_RETENTION_MS) await removeIfFinished(path);
+		if (name.endsWith(".save") && !isBeingConfirmed(name) && (await ageMs(path)) >= MAX_RETENTION_MS) await removeIfFinished(path);
 	}
 }
 
@@ -59,10 +62,6 @@ function isRunning(pid: number): boolean {
 	}
 }
 
-function namesIn(folder: string): Promise<string[]> {
-	return readdir(folder).catch(() => []);
-}
-
 /** Milliseconds since the last change of the file, or 0 if it does not exist. */
 async function ageMs(path: string): Promise<number> {
 	const now = Date.now();
@@ -77,17 +76,4 @@ async function removeIfFinished(path: string): Promise<void> {
 async function removeSaveFiles(path: string): Promise<void> {
 	for (const suffix of [".save", ".previous.save", "-residues"])
 		await rm(path.replace(/\.save$/, suffix), { force: true, recursive: true });
-}
-
-/** Returns undefined if the file is not a save or does not exist. */
-async function readSummary(path: string): Promise<ReturnType<typeof summaryOf> | undefined> {
-	await using file = await open(path, "r").catch(() => undefined);
-	if (file === undefined) return undefined;
-	try {
-		const { buffer, bytesRead } = await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0);
-		return summaryOf(buffer.subarray(0, bytesRead));
-	} catch (error) {
-		if (error instanceof InvalidSaveError) return undefined;
-		throw error;
-	}
 }

@@ -113,9 +113,11 @@ export function decodeSave(file: Uint8Array): Save {
 }
 
 /** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */
-export function summaryOf(firstBytes: Uint8Array): { readonly isFinished: boolean; readonly seconds: number } {
+export function summaryOf(firstBytes: Uint8Array): { readonly isFinished: boolean; readonly done: number; readonly seconds: number } {
 	const { current, iterations, history } = decodeHeader(firstBytes).header;
-	return { isFinished: Array.isArray(current) && (current[0] ?? 0) >= iterations, seconds: history?.seconds ?? 0 };
+	const iteration = Array.isArray(current) ? (current[0] ?? 0) : 0;
+	const done = iteration > 0 && iterations > 0 ? Math.min(1, iteration / iterations) : 0;
+	return { isFinished: Array.isArray(current) && iteration >= iterations, done, seconds: history?.seconds ?? 0 };
 }
 
 /** Only the header's syntax is checked here. The checksum at the end of the file covers its content. */

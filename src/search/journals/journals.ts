@@ -14,7 +14,7 @@ import { Recovery } from "./recovery.ts";
 import { Server } from "./server.ts";
 import { Writer } from "./writer.ts";
 
-interface Dependencies extends Pick<PartDependencies, "ask" | "hash" | "random" | "sign"> {
+interface Dependencies extends Pick<PartDependencies, "ask" | "hash" | "random" | "sign" | "unixMs"> {
 	readonly emit: (output: JournalsOutput) => void;
 	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted before confirmed ones. */
 	readonly isConfirmed: (journal: Journal) => boolean;
@@ -48,9 +48,9 @@ export class Journals {
 		this.partners = new Partners(this.table);
 	}
 
-	/** Whether this node can no longer use its key, because its journal has forked, or was lost and no peer could be asked for it. */
+	/** Whether this node can no longer use its key, because its journal has forked, has a wrong result, or was lost and no peer could be asked for it. */
 	get isKeyUnusable(): boolean {
-		return this.recovery.isGivenUp || this.forks.has(this.table.own.key);
+		return this.recovery.isGivenUp || this.writer.isRetired || this.forks.has(this.table.own.key);
 	}
 
 	/** Whether every partner has, or was sent, all batches of this node's journal. An equal checksum of all trusted journals implies that. */

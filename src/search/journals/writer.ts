@@ -15,9 +15,11 @@ const BATCH_OVERHEAD_BYTES = 400;
 export class Writer {
 	readonly #journals: Journals;
 	/** The records that are not in a batch yet. */
-	readonly #pending: WireRecord[] = [];
+	#pending: WireRecord[] = [];
 	/** At least this many of the pending records are in the database's list of unwritten records. */
 	#savedCount = 0;
+	/** Whether the key has been given up because of a wrong result. */
+	isRetired = false;
 	/** When the next batch is due. */
 	timerAt = Number.POSITIVE_INFINITY;
 
@@ -44,10 +46,17 @@ export class Writer {
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
 
-	/** No batch may be signed while the journal is being recovered from peers, or after it has forked. */
+	/** Signs nothing more with this key. The pending records that pass the filter are saved for the next one. */
+	retire(now: number, isKept: (record: WireRecord) => boolean): void {
+		this.isRetired = true;
+		this.#pending = this.#pending.filter(isKept);
+		this.write(now);
+	}
+
+	/** No batch may be signed while the journal is being recovered from peers, or after it has forked or been retired. */
 	get #isBlocked(): boolean {
 		const { recovery, forks, table } = this.#journals;
-		return recovery.isNeeded || forks.has(table.own.key);
+		return recovery.isNeeded || this.isRetired || forks.has(table.own.key);
 	}
 
 	/** Writes one batch of the pending records, if there are any. While that is blocked, saves them instead. */
@@ -57,7 +66,7 @@ export class Writer {
 		const { table, announcer, dependencies } = this.#journals;
 		const { own } = table;
 		const records = this.#pending.splice(0, countFitting(this.#pending));
-		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(now / 1_000), records };
+		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(dependencies.unixMs(now) / 1_000), records };
 		const text = batchText(unsigned);
 		const hashed = { batch: { ...unsigned, sig: dependencies.sign(text) }, hash: dependencies.hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;

@@ -1,6 +1,7 @@
 // Holds all results of all keys in memory, for knowledge.ts. There may be millions, so they are rows of 32 bytes in one typed array, chained into a linked
 // list for each exponent and one for each key. Of the residues that a key publishes for one exponent and kind of test, only the two smallest are stored.
 // Two already show that the key contradicts itself, no key can flood an exponent, and what is stored does not depend on the order of arrival.
+import type { Notice } from "../notices.ts";
 import { FACTOR, type FinderRecord, LL, type PackedRecord, PRP, type ResultRecord } from "../record.ts";
 
 /** A result, with the number of the key that published it. */
@@ -141,6 +142,7 @@ export interface PackedRecords {
 	readonly rows: Uint32Array;
 	/** The statements about who found a prime, each with the index of its journal. */
 	readonly finders: readonly (FinderRecord & { readonly key: number })[];
+	readonly notices?: readonly Notice[];
 }
 
 /** A record in readable form. The value of a factor is only in the database. */

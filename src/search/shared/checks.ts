@@ -8,6 +8,7 @@
 import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type ResultRecord, claimsPrime } from "../record.ts";
 import type { PartDependencies } from "./events.ts";
+import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
 import type { Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "random" | "secondsPerTest"> {
@@ -19,8 +20,7 @@ interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "ra
 	readonly isTestedHere: (exponent: number) => boolean;
 }
 
-const CHECK_REASONS = ["prime", "dispute", "untrusted", "double-check"] as const;
-export type CheckReason = (typeof CHECK_REASONS)[number];
+const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untrusted", "double-check"];
 
 /** The limit of each queue of checks, and of the list of disputes. */
 const MAX_QUEUED = 4_096;
@@ -60,7 +60,7 @@ export class Checks {
 	}
 
 	/** Removes and returns the most urgent check; undefined if none is due. */
-	next(now: number): { readonly exponent: number; readonly reason: CheckReason } | undefined {
+	next(now: number): QueuedCheck | undefined {
 		this.#queueClaimedPrime(now);
 		const isRoundDue = this.#samples.size > 0 && now >= (this.#nextRoundAt ?? now);
 		if (isRoundDue && this.#queues.get("untrusted")!.size === 0) this.#startRound(now);
@@ -74,6 +74,17 @@ export class Checks {
 			}
 		}
 		return undefined;
+	}
+
+	/** The checks that a restart would lose. Those of disputes and of untrusted keys are queued again from what caused them. */
+	get queued(): QueuedCheck[] {
+		const claimed = [...this.#claimedPrimes.values()].flatMap((primes) => [...primes]);
+		const primes = [...new Set([...this.#queues.get("prime")!, ...claimed])].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
+		const doubleChecks = [...this.#queues.get("double-check")!];
+		return [
+			...primes.map((exponent) => ({ exponent, reason: "prime" }) as const),
+			...doubleChecks.map((exponent) => ({ exponent, reason: "double-check" }) as const),
+		];
 	}
 
 	/** Considers a new result of another key for a check. */

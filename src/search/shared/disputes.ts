@@ -4,8 +4,10 @@
 import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
+import { isLongTest } from "../limits.ts";
 import { isResidueOfPrime } from "../record.ts";
 import { type Checks, exponentsToEvict } from "./checks.ts";
+import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies {
@@ -15,17 +17,19 @@ interface Dependencies {
 	/** The other keys that are currently working. */
 	readonly activeKeys: () => Iterable<number>;
 	readonly keyHashOf: (key: number) => number;
+	readonly secondsPerTest: (exponent: number) => number;
 }
 
-/** untrusted: the key of the new result is not trusted, or none of its opponents is. The other kinds say how many trusted keys are involved. */
-type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
+type DisputeKind = Dispute["kind"];
 
 /** If the responsible node has not decided a dispute within this time, every node tries. */
 const TIMEOUT_MS = 120_000;
+/** For a long test it also gets the time of this many tests, because it may be slower than this node, or switched off at night. */
+const TIMEOUT_LONG_TESTS = 4;
 
 export class Disputes {
 	readonly #dependencies: Dependencies;
-	readonly #byExponent = new Map<number, { readonly kind: DisputeKind; readonly since: number }>();
+	readonly #byExponent = new Map<number, Omit<Dispute, "exponent">>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -51,6 +55,14 @@ export class Disputes {
 		return isNew && this.#byExponent.has(exponent);
 	}
 
+	has(exponent: number): boolean {
+		return this.#byExponent.has(exponent);
+	}
+
+	get all(): Dispute[] {
+		return [...this.#byExponent].map(([exponent, dispute]) => ({ exponent, ...dispute }));
+	}
+
 	end(exponent: number): void {
 		this.#byExponent.delete(exponent);
 		this.#dependencies.checks.cancel(exponent, "dispute");
@@ -70,10 +82,12 @@ export class Disputes {
 
 	/** Queues a check for each dispute that this node has to decide now. */
 	queueChecks(now: number): void {
-		const { checks } = this.#dependencies;
+		const { checks, secondsPerTest } = this.#dependencies;
 		for (const [exponent, { kind, since }] of this.#byExponent) {
+			const seconds = secondsPerTest(exponent);
+			const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
 			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among many trusted keys by its own check.
-			const isDue = kind === "many-trusted" || now - since >= TIMEOUT_MS || this.#isResponsible(exponent);
+			const isDue = kind === "many-trusted" || now - since >= timeoutMs || this.#isResponsible(exponent);
 			if (!isDue || checks.isTooFarAhead(exponent)) continue;
 			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node a test.
 			if (kind === "two-trusted" || checks.passRateLimit(now, "dispute", exponent)) checks.add(exponent, "dispute");

@@ -7,6 +7,7 @@ import type { Journals } from "../journals/journals.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
 import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
+import type { StoredAgenda } from "./stored-agenda.ts";
 
 export interface SharedSearchOptions {
 	readonly key: string;
@@ -34,6 +35,8 @@ export interface SharedSearchDependencies {
 	readonly isFactor: (exponent: number, factor: string) => boolean;
 	/** Whether an outside source, such as GIMPS, lists the exponent as composite. The search then skips it, except at the end of a finite range. */
 	readonly isListedComposite?: (exponent: number) => boolean;
+	/** How far Unix time is ahead of the `now` of the inputs, which stands still while the machine is suspended. Default: 0. */
+	readonly clockLagMs?: () => number;
 }
 
 /** What SharedSearch passes to its parts. */
@@ -42,6 +45,8 @@ export interface PartDependencies extends SharedSearchDependencies {
 	readonly emit: (output: SharedOutput) => void;
 	readonly ask: Ask;
 	readonly journals: Journals;
+	/** Converts a time of this node to Unix milliseconds, in which journals state their times. */
+	readonly unixMs: (time: number) => number;
 	/** Whether this node has been receiving messages without interruption for at least this long. */
 	readonly hasBeenOnline: (now: number, forMs: number) => boolean;
 	/** The numbers of the other keys that currently hold leases. */
@@ -89,11 +94,27 @@ export interface Fork {
 
 /** The result of a test: a factor, or the residue of a Lucas-Lehmer or PRP test. */
 export type TestOutcome = Pick<FactorRecord, "kind" | "factor" | "b1"> | ResidueOutcome;
-export type ResidueOutcome = Pick<ResidueRecord, "kind" | "res64" | "shift"> & { readonly proof?: Proof };
+export interface ResidueOutcome extends Pick<ResidueRecord, "kind" | "res64" | "shift"> {
+	readonly proof?: Proof;
+	/** Set for a prime that has a proof, but no second run yet. The search publishes it at once, and requests that run afterwards. */
+	readonly isUnconfirmed?: true;
+}
 export type TestKind = ResidueRecord["kind"];
 
 /** holds: the file proves this residue. false: the proof is invalid. wrong-file: its hash is not the expected one. failed: it could not be checked. */
 export type ProofVerdict = { readonly type: "holds"; readonly res64: string } | { readonly type: "false" | "wrong-file" | "failed" };
+
+/** A test that the engine can continue from its save. `done` is the completed share, from 0 to 1. */
+export interface SavedTest {
+	readonly exponent: number;
+	readonly done: number;
+}
+
+/** The beginning of a proof file, from a download that was interrupted. */
+export interface PartialDownload {
+	readonly hash: string;
+	readonly bytes: number;
+}
 
 // Questions: outputs that a later input answers. Both carry the same id.
 
@@ -134,6 +155,8 @@ export type SharedInput =
 	| { readonly type: "start"; readonly restored: RestoredSearch }
 	/** Stored records, in any number of parts before "loaded". Each refers to its journal by its index in RestoredSearch.journals. */
 	| { readonly type: "restored-records"; readonly records: PackedRecords }
+	/** What earlier runs have left on the disk. At most once, before "loaded". */
+	| { readonly type: "files-found"; readonly saves: readonly SavedTest[]; readonly downloads: readonly PartialDownload[] }
 	/** All stored records have been passed in, so the search may begin. */
 	| { readonly type: "loaded" }
 	| { readonly type: "timer" }
@@ -171,6 +194,8 @@ export interface RestoredSearch {
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
 	readonly lease: StoredLease | null;
+	/** Missing in the databases of earlier versions. */
+	readonly agenda?: StoredAgenda | undefined;
 	/** The trusted keys and the rejected keys. */
 	readonly known: readonly string[];
 	readonly wrong: readonly string[];
@@ -191,7 +216,7 @@ export interface StoredLease {
 export type SharedOutput =
 	| (Question & { readonly id: number })
 	/** Starts a test. Answered by "tested" or "test-failed", unless it is cancelled. The kind is set if the residue is to be compared with another key's. */
-	| { readonly type: "test"; readonly exponent: number; readonly kind?: TestKind }
+	| { readonly type: "test"; readonly exponent: number; readonly kind?: TestKind; readonly isConfirmation?: true }
 	| { readonly type: "cancel"; readonly exponent: number }
 	/** The search has found that 2^exponent - 1 is prime. The protocol decides whether a peer had announced it before. */
 	| { readonly type: "found"; readonly exponent: number }
@@ -227,6 +252,7 @@ export interface SearchChange {
 	/** This node's own key, if its journal could not be recovered because no peer answered. The next start creates a new key. */
 	readonly givenUpKey?: string;
 	readonly lease?: StoredLease;
+	readonly agenda?: StoredAgenda | undefined;
 	/** The trusted keys and the rejected keys. */
 	readonly standing?: Pick<RestoredSearch, "known" | "wrong">;
 	/** Adds one key to the rejected ones, until its journal is deleted. */
@@ -268,6 +294,16 @@ interface SharedEvents {
 	readonly "range-settled": { readonly from: number; readonly to: number };
 	/** This node's journal has forked, for example because another node uses the same key. This node signs no more batches with it. */
 	readonly "own-journal-forked": { readonly seq: number };
+	/** A test that was begun before a restart or Sleep continues. */
+	readonly "test-continued": { readonly exponent: number; readonly done: number };
+	/** A test has found a prime and proved it. The second run is still to come. */
+	readonly "prime-proved": { readonly exponent: number };
+	/** That second run has ended, and agrees. */
+	readonly "second-run-agrees": { readonly exponent: number };
+	/** This node has computed a wrong residue for the exponent, and retires this key. */
+	readonly "own-mistake": { readonly exponent: number; readonly key: string; readonly hint: string };
+	/** This node has made too many mistakes, and runs no more tests. */
+	readonly "search-abandoned": { readonly mistakes: number; readonly hint: string };
 }
 
 export type SharedEventName = keyof SharedEvents;

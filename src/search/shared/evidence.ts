@@ -9,17 +9,18 @@ import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
-import { type CheckReason, Checks } from "./checks.ts";
+import { Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type PartDependencies, type TestKind } from "./events.ts";
 import { Postponed } from "./postponed.ts";
+import type { CheckReason } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
-type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign">;
+type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs">;
 
 export class Consequences {
 	/** Exponents that need no test any more. */
@@ -33,6 +34,8 @@ export class Consequences {
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
 	/** How many of the results were new to this node. A fetched result counts only if there was no other to compare it with. */
 	newResults = 0;
+	/** An exponent for which one of this node's own residues is certainly wrong. */
+	ownMistake: number | null = null;
 }
 
 export class Evidence {
@@ -61,7 +64,14 @@ export class Evidence {
 			isTestedHere: (exponent) => this.isTestedHere(exponent),
 		});
 		const { checks, knowledge, trust } = this;
-		this.disputes = new Disputes({ checks, knowledge, trust, activeKeys, keyHashOf: (key) => this.#journalOf(key).keyHash });
+		this.disputes = new Disputes({
+			checks,
+			knowledge,
+			trust,
+			activeKeys,
+			secondsPerTest,
+			keyHashOf: (key) => this.#journalOf(key).keyHash,
+		});
 	}
 
 	isTestedHere(exponent: number): boolean {
@@ -149,6 +159,9 @@ export class Evidence {
 
 	/** Returns false if this node has obtained the same result before. */
 	#addOwnResult(now: number, record: ResultRecord): boolean {
+		const isContradicted = ({ key, kind, res64 }: KnownRecord): boolean =>
+			key === OWN && record.kind !== "factor" && kind === record.kind && res64 !== record.res64;
+		if (this.knowledge.records(record.exponent).some(isContradicted)) this.#consequences.ownMistake = record.exponent;
 		const effect = this.knowledge.add(OWN, record);
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
@@ -233,6 +246,7 @@ export class Evidence {
 
 	/** Rejects the key, unless it is this node's. Keys that were trusted only because of its confirmations become untrusted again. */
 	#reject(key: number, violation: KeyFault, exponent: number | null): void {
+		if (key === OWN && violation === "false-residue") this.#consequences.ownMistake = exponent;
 		if (key === OWN || this.trust.isRejected(key)) return;
 		const noLongerTrusted = this.trust.reject(key);
 		for (const other of noLongerTrusted) this.knowledge.setTrusted(other, false);

@@ -10,11 +10,13 @@ import type { Evidence } from "./evidence.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
 import { ENDGAME_POSTPONE_MS } from "./postponed.ts";
+import type { Reservations } from "./reservations.ts";
 
 interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "options" | "secondsPerTest"> {
 	readonly evidence: Evidence;
 	readonly leases: Leases;
 	readonly own: OwnBlocks;
+	readonly reservations: Pick<Reservations, "blocksOfOthers">;
 }
 
 /** A window of n blocks skips up to this fraction of n, rounded up, for leases of untrusted keys. Their other blocks are "contested", and may be taken. */
@@ -48,8 +50,9 @@ export class FreeBlocks {
 
 	/** Returns the lowest blocks that this node may take, at most `limit`. */
 	find(now: number, limit: number): FreeBlock[] {
-		const { evidence, isListedComposite, options, own } = this.#dependencies;
+		const { evidence, isListedComposite, options, own, reservations } = this.#dependencies;
 		const { knowledge, postponed, trust } = evidence;
+		const begunByOthers = reservations.blocksOfOthers(now);
 		const visited = new Set<number>();
 		let untrustedCount = 0;
 		const contested = new Set<number>();
@@ -57,7 +60,7 @@ export class FreeBlocks {
 		const isTaken = (block: number): boolean => {
 			visited.add(block);
 			const keys = this.#holders(now, block, "normal");
-			if (own.has(block) || keys.some((key) => trust.isTrusted(key))) return true;
+			if (own.has(block) || begunByOthers.has(block) || keys.some((key) => trust.isTrusted(key))) return true;
 			if (keys.length === 0) return false;
 			const isWithinShare = untrustedCount < limit * MAX_UNTRUSTED_FRACTION;
 			if (isWithinShare) untrustedCount++;
@@ -67,7 +70,8 @@ export class FreeBlocks {
 		// Exponents that an untrusted key has tested, or that an imported list calls composite, are left for later.
 		let blocks = knowledge.openBlocks(limit, isTaken, (exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent));
 		if (blocks.length === 0 && options.to !== null) {
-			const isTakenInEndgame = (block: number): boolean => own.has(block) || this.#isReservedInEndgame(now, block);
+			const isTakenInEndgame = (block: number): boolean =>
+				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
 			blocks = knowledge.openBlocks(limit, isTakenInEndgame, (exponent) => postponed.hasInEndgame(now, exponent));
 		}
 		// Forget the blocks that are finished or outside of the window.
@@ -132,6 +136,13 @@ export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, m
 		if (chosenSeconds >= seconds || chosen.length >= maxBlocks) break;
 	}
 	return chosen.sort((a, b) => a.start - b.start);
+}
+
+/** For tests of hours or more. Any preference for low or long-free blocks would lead nodes that have not met yet to the same ones. */
+export function chooseAtRandom(window: readonly FreeBlock[], random: () => number): OpenBlock {
+	const uncontested = window.filter(({ age }) => age !== null);
+	const candidates = uncontested.length > 0 ? uncontested : window;
+	return candidates[Math.floor(random() * candidates.length)]!;
 }
 
 /** The average work in a block, at least a millisecond. */

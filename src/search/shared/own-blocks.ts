@@ -63,6 +63,20 @@ export class OwnBlocks {
 		this.#open.set(start, new Set(open));
 	}
 
+	/** Takes the exponent of a begun test, and leases its block if necessary. */
+	resume(now: number, exponent: number): void {
+		const { start } = blockOf(exponent);
+		const isNew = !this.has(start);
+		this.#open.set(start, (this.#open.get(start) ?? new Set<number>()).add(exponent));
+		if (isNew) this.renew(now);
+	}
+
+	/** Cancels the test of the exponent, to leave it to another node. */
+	leave(now: number, exponent: number): void {
+		this.#dependencies.tests.cancel(exponent, "leased");
+		if (this.removeExponent(exponent)) this.renew(now);
+	}
+
 	/** Removes the block, and cancels its tests. "leased" is the reason that the log gives. */
 	drop(block: number): void {
 		for (const exponent of this.runningIn(block)) this.#dependencies.tests.cancel(exponent, "leased");

@@ -1,13 +1,24 @@
-// Downloads the proof files of PRP tests from partners (peers in the shared search), for proofs.ts. Several files can be downloaded at the same time, each
-// piece by piece from one partner. If that partner does not have the file or is too slow, the download starts again with the next one. The pieces go
-// straight to the disk, and the hash of the file is verified only when the proof is checked.
+// Downloads the proof files of PRP tests from partners (peers in the shared search), for proofs.ts.
+// Several files can be downloaded at the same time, each piece by piece from one partner, at a rate
+// that the link's limit allows. If that partner lacks the file, leaves or is too slow, the download
+// continues from the same byte with the next one, or in a later attempt. The pieces go straight to
+// the disk, and the hash of the file is verified only when the proof is checked.
 import type { Journals } from "../journals/journals.ts";
-import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../limits.ts";
+import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../limits.ts";
 import { base64Length, type ProofPiece, type PublishedProof } from "../payloads.ts";
-import type { PartDependencies, Partner } from "./events.ts";
+import type { PartDependencies, PartialDownload, Partner } from "./events.ts";
 
 /** A partner that sends more slowly is replaced. A connection this slow is not good enough for taking part in the search. */
 const MIN_BYTES_PER_MS = 16;
+/**
+ * A node drops the PIECEs on a link beyond a burst of 100 and 50 a second (protocol/limits.ts).
+ * Requests and answers count together, so two nodes that download from each other get half each.
+ */
+const REQUEST_RATE = { intervalMs: 1_000 / 48, burstMs: 800 };
+/** A partner counts as downloading for this long after its latest request. */
+const SHARED_RATE_MS = 2_000;
+/** This many interrupted downloads stay on the disk. */
+const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
@@ -15,15 +26,21 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 
 interface Download {
 	readonly proof: PublishedProof;
-	readonly untried: Partner[];
+	untried: Partner[];
 	/** The partner that is sending the file. */
 	source?: Partner | undefined;
 	receivedBytes: number;
-	/** Whether any piece is on the disk, perhaps from an earlier source. */
+	/** Whether any piece is on the disk. */
 	hasPieces: boolean;
-	/** When the source was asked for the first piece, and for the latest one. */
+	/** Set once the file has had a wrong hash. Each source must then send all of it, so that one liar cannot spoil the pieces of the others. */
+	isFromOneSource: boolean;
+	/** When the source was first asked, and for which byte. */
 	startedAt: number;
-	requestedAt: number;
+	firstByte: number;
+	/** When the latest piece was requested; null while the request waits for the rate limit. */
+	requestedAt: number | null;
+	/** Whether the source has delivered a piece since it last let a request time out. */
+	isDelivering: boolean;
 }
 
 export class ProofFetcher {
@@ -31,32 +48,62 @@ export class ProofFetcher {
 	readonly #onFailure: (now: number, exponent: number) => void;
 	/** By exponent. A complete download stays here until its proof has been checked. */
 	readonly #downloads = new Map<number, Download>();
+	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
+	readonly #interrupted = new Map<string, number>();
+	/** The rate limit of each link is a leaky bucket, which will be empty at this time. */
+	readonly #bucketEmptyAt = new Map<number, number>();
+	/** When the partner on each link last requested a piece. */
+	readonly #askedAt = new Map<number, number>();
 	/** The exponents whose files are being checked, even if their downloads were aborted since. proofs.ts removes each when its verdict arrives. */
 	readonly awaitingVerdict = new Set<number>();
+	/** When the rate limit allows a request that is waiting for it. */
+	timerAt = Number.POSITIVE_INFINITY;
 
-	/** onFailure is called when no partner could deliver a file. */
+	/** onFailure is called when no partner could deliver the rest of a file. */
 	constructor(dependencies: Dependencies, onFailure: (now: number, exponent: number) => void) {
 		this.#dependencies = dependencies;
 		this.#onFailure = onFailure;
 	}
 
-	start(now: number, proof: PublishedProof): void {
-		const { journals, random } = this.#dependencies;
-		const untried = journals.partners.pickRandom(Number.POSITIVE_INFINITY, random);
-		this.#downloads.set(proof.exponent, { proof, untried, receivedBytes: 0, hasPieces: false, startedAt: now, requestedAt: now });
-		this.tryNextPartner(now, proof.exponent);
+	/** Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer wanted. */
+	restore(downloads: readonly PartialDownload[], isWanted: (hash: string) => boolean): void {
+		for (const { hash, bytes } of downloads) this.#keep(hash, bytes);
+		for (const { hash } of downloads) if (!isWanted(hash)) this.discard(hash);
 	}
 
-	tryNextPartner(now: number, exponent: number): void {
+	start(now: number, proof: PublishedProof): void {
+		const storedBytes = this.#interrupted.get(proof.hash);
+		this.#interrupted.delete(proof.hash);
+		// Of a complete file the last piece is fetched again, because its arrival starts the check.
+		const pieces = Math.floor(Math.min(storedBytes ?? 0, proof.bytes - 1) / PROOF_PIECE_BYTES);
+		const download: Download = {
+			proof,
+			untried: this.#shuffledPartners(),
+			receivedBytes: pieces * PROOF_PIECE_BYTES,
+			hasPieces: storedBytes !== undefined,
+			isFromOneSource: false,
+			startedAt: now,
+			firstByte: 0,
+			requestedAt: null,
+			isDelivering: false,
+		};
+		this.#downloads.set(proof.exponent, download);
+		this.#tryNextPartner(now, download);
+	}
+
+	/** Whether a partner has been found that has the file. */
+	hasSource(exponent: number): boolean {
+		const download = this.#downloads.get(exponent);
+		return download !== undefined && download.receivedBytes > download.firstByte;
+	}
+
+	/** The complete file had a wrong hash. If several partners sent parts of it, any of them may still have the right one. */
+	onWrongFile(now: number, exponent: number): void {
 		const download = this.#downloads.get(exponent);
 		if (download === undefined) return;
-		do download.source = download.untried.pop();
-		while (download.source !== undefined && !this.#isConnected(download.source));
-		download.receivedBytes = 0;
-		download.startedAt = now;
-		if (download.source !== undefined) return this.#requestPiece(now, download, download.source);
-		this.abort(exponent);
-		this.#onFailure(now, exponent);
+		if (download.firstByte > 0) download.untried = this.#shuffledPartners();
+		download.isFromOneSource = true;
+		this.#tryNextPartner(now, download);
 	}
 
 	/** Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means that the partner does not have the file. */
@@ -65,23 +112,41 @@ export class ProofFetcher {
 			const { proof, source } = download;
 			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) continue;
 			const expectedBytes = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
-			if (bytes.length !== base64Length(expectedBytes)) return this.tryNextPartner(now, proof.exponent);
+			if (bytes.length !== base64Length(expectedBytes)) return this.#tryNextPartner(now, download);
 			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });
 			download.receivedBytes += expectedBytes;
-			download.hasPieces = true;
+			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
 			this.awaitingVerdict.add(proof.exponent);
 			return this.#dependencies.emit({ type: "check-proof", exponent: proof.exponent, hash });
 		}
 	}
 
-	/** Replaces the sources that have disconnected or are too slow. */
-	onTick(now: number): void {
-		for (const [exponent, { proof, source, receivedBytes, startedAt, requestedAt }] of this.#downloads) {
+	/** The partner has requested a piece from this node. */
+	onAsked(now: number, from: Partner): void {
+		this.#askedAt.set(from.link, now);
+	}
+
+	onUnlinked(link: number): void {
+		this.#bucketEmptyAt.delete(link);
+		this.#askedAt.delete(link);
+	}
+
+	/** Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources that have disconnected or are too slow. */
+	onTimer(now: number): void {
+		this.timerAt = Number.POSITIVE_INFINITY;
+		for (const download of this.#downloads.values()) {
+			const { proof, source, receivedBytes, startedAt, firstByte, requestedAt } = download;
 			if (receivedBytes === proof.bytes) continue;
-			const isGone = source === undefined || !this.#isConnected(source);
-			const isSlow = now - startedAt > WANT_TIMEOUT_MS + receivedBytes / MIN_BYTES_PER_MS;
-			if (isGone || isSlow || now >= requestedAt + WANT_TIMEOUT_MS) this.tryNextPartner(now, exponent);
+			const isSlow = now - startedAt > WANT_TIMEOUT_MS + (receivedBytes - firstByte) / MIN_BYTES_PER_MS;
+			const isOverdue = requestedAt !== null && now >= requestedAt + WANT_TIMEOUT_MS;
+			if (source === undefined || !this.#isConnected(source) || isSlow || (isOverdue && !download.isDelivering)) {
+				this.#tryNextPartner(now, download);
+			} else if (requestedAt === null || isOverdue) {
+				// A node of an earlier release ignores the rate when it downloads from this one, so a piece can still be dropped.
+				if (isOverdue) download.isDelivering = false;
+				this.#requestPiece(now, download, source);
+			}
 		}
 	}
 
@@ -97,12 +162,50 @@ export class ProofFetcher {
 		if (download?.hasPieces === true) this.#dependencies.emit({ type: "drop-proof", hash: download.proof.hash });
 	}
 
+	/** Deletes what an interrupted download of this file has left. */
+	discard(hash: string): void {
+		if (this.#interrupted.delete(hash)) this.#dependencies.emit({ type: "drop-proof", hash });
+	}
+
+	#tryNextPartner(now: number, download: Download): void {
+		const { exponent, hash } = download.proof;
+		do download.source = download.untried.pop();
+		while (download.source !== undefined && !this.#isConnected(download.source));
+		if (download.isFromOneSource) download.receivedBytes = 0;
+		download.startedAt = now;
+		download.firstByte = download.receivedBytes;
+		download.isDelivering = false;
+		if (download.source !== undefined) return this.#requestPiece(now, download, download.source);
+		this.#downloads.delete(exponent);
+		if (download.hasPieces) this.#keep(hash, download.receivedBytes);
+		if (download.receivedBytes === 0) this.discard(hash);
+		this.#onFailure(now, exponent);
+	}
+
+	#keep(hash: string, bytes: number): void {
+		this.#interrupted.set(hash, bytes);
+		if (this.#interrupted.size > MAX_INTERRUPTED) this.discard(this.#interrupted.keys().next().value!);
+	}
+
+	#shuffledPartners(): Partner[] {
+		const { journals, random } = this.#dependencies;
+		return journals.partners.pickRandom(Number.POSITIVE_INFINITY, random);
+	}
+
 	#isConnected({ link }: Partner): boolean {
 		return this.#dependencies.journals.partners.get(link) !== undefined;
 	}
 
 	#requestPiece(now: number, download: Download, to: Partner): void {
-		download.requestedAt = now;
+		const emptyAt = Math.max(now, this.#bucketEmptyAt.get(to.link) ?? now);
+		const allowedAt = emptyAt - REQUEST_RATE.burstMs;
+		download.requestedAt = now < allowedAt ? null : now;
+		if (now < allowedAt) {
+			this.timerAt = Math.min(this.timerAt, allowedAt);
+			return;
+		}
+		const isShared = now - (this.#askedAt.get(to.link) ?? Number.NEGATIVE_INFINITY) < SHARED_RATE_MS;
+		this.#bucketEmptyAt.set(to.link, emptyAt + REQUEST_RATE.intervalMs * (isShared ? 2 : 1));
 		const data = { hash: download.proof.hash, at: download.receivedBytes };
 		this.#dependencies.emit({ type: "send", to: [to], payload: { msg_type: "PIECE", data } });
 	}

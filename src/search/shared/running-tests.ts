@@ -1,17 +1,9 @@
 // The tests of shared exponents that the search has handed to the engine, and the reason for each. Short tests are requested in advance, to keep it busy.
 // While a long test is among them, a test is added only for an idle worker, because an urgent check of another node's result would wait behind queued ones.
-import type { CheckReason } from "./checks.ts";
-import { event, type PartDependencies, type TestKind } from "./events.ts";
+import { event, type PartDependencies } from "./events.ts";
+import type { Test } from "./stored-agenda.ts";
 
 type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
-
-export interface Test {
-	readonly exponent: number;
-	/** own-block: the exponent is part of this node's own work. Any other reason makes the test a check of another key's result. */
-	readonly reason: "own-block" | CheckReason;
-	/** Set for a check, whose residue must be comparable with the one that is being checked. */
-	readonly kind?: TestKind | undefined;
-}
 
 /** A test counts as short up to this duration. That is meant to include the tests that the engine runs side by side in the lanes of vector instructions. */
 const MAX_SHORT_TEST_SECONDS = 7;
@@ -47,7 +39,8 @@ export class RunningTests {
 	}
 
 	isCheck(exponent: number): boolean {
-		return this.#tests.has(exponent) && this.reasonOf(exponent) !== "own-block";
+		const reason = this.reasonOf(exponent);
+		return reason !== undefined && reason !== "own-block" && reason !== "confirmation";
 	}
 
 	/** Starts tests while the engine has capacity. `next` returns a test that is not running yet, or undefined if there is nothing to test. */
@@ -79,11 +72,8 @@ export class RunningTests {
 		this.#remove(exponent);
 	}
 
-	/** Returns the cancelled tests, so that the checks among them can be queued again. */
-	cancelAll(): Test[] {
-		const tests = [...this.#tests.values()];
-		for (const { exponent } of tests) this.#remove(exponent);
-		return tests;
+	cancelAll(): void {
+		for (const exponent of this.#tests.keys()) this.#remove(exponent);
 	}
 
 	onClaimTestStarted(exponent: number): void {
@@ -99,8 +89,8 @@ export class RunningTests {
 		else if (this.#heldBack.delete(exponent)) this.#start(test);
 	}
 
-	#start({ exponent, kind }: Test): void {
-		this.#dependencies.emit({ type: "test", exponent, ...(kind === undefined ? {} : { kind }) });
+	#start({ exponent, kind, reason }: Test): void {
+		this.#dependencies.emit({ type: "test", exponent, ...(kind && { kind }), ...(reason === "confirmation" && { isConfirmation: true }) });
 	}
 
 	#remove(exponent: number): void {

@@ -3,16 +3,19 @@
 // 1. When little work is left, the node lists the lowest blocks that nobody works on, the "window", and takes about 20 s of work from it (free-blocks.ts).
 // 2. It announces these blocks in a signed lease (own-blocks.ts, lease-gossip.ts), so that other nodes avoid them, as it avoids theirs (leases.ts).
 // 3. If two nodes have leased the same block, one of them normally yields (conflicts.ts).
+// 4. A test that has begun continues after any interruption (begun-tests.ts), and a long one stays reserved meanwhile (reservations.ts).
 // Nodes are known by their signing keys. A key is trusted once some of its results have been confirmed.
-import { LEASE_PROPAGATION_MS, MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
+import { LEASE_PROPAGATION_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
+import { BegunTests } from "./begun-tests.ts";
 import { type ConflictDependencies, resolveConflicts } from "./conflicts.ts";
 import { event, type Journal, type PartDependencies, type StoredLease } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
-import { chooseBlocks, type FreeBlock, FreeBlocks, secondsPerBlock } from "./free-blocks.ts";
+import { chooseAtRandom, chooseBlocks, type FreeBlock, FreeBlocks, secondsPerBlock } from "./free-blocks.ts";
 import { LeaseGossip } from "./lease-gossip.ts";
 import { Leases } from "./leases.ts";
 import { OwnBlocks } from "./own-blocks.ts";
+import { Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends PartDependencies {
@@ -31,6 +34,8 @@ const ENDGAME_FRACTION = 1 / 4;
 /** How long a node waits after it has found no free block, or has handed blocks over. */
 const RETRY_DELAY_MS = 500;
 const MIN_WINDOW_BLOCKS = 8;
+/** The window for tests that take longer than any lease. Nodes that do not learn of each other for days then rarely choose the same exponent. */
+const WIDE_WINDOW_BLOCKS = 4_096;
 /** The leases of others widen the window by at most this many blocks per node (more if this node itself takes more), so huge leases cannot inflate it. */
 const WINDOW_BLOCKS_PER_NODE = 8;
 /** Untrusted keys count as working nodes, because nodes that start together do not trust each other yet. But keys cost nothing, hence the limit. */
@@ -41,6 +46,8 @@ export class Scheduler {
 	readonly own: OwnBlocks;
 	readonly leases: Leases;
 	readonly gossip: LeaseGossip;
+	readonly reservations: Reservations;
+	readonly begun: BegunTests;
 	readonly #free: FreeBlocks;
 	readonly #conflictDependencies: ConflictDependencies;
 	/** No blocks are taken before this time. */
@@ -57,10 +64,12 @@ export class Scheduler {
 		this.#dependencies = dependencies;
 		this.own = new OwnBlocks({ ...dependencies, announce: (lease) => this.gossip.announce(lease) });
 		this.leases = new Leases(dependencies.secondsPerTest);
-		const common = { ...dependencies, leases: this.leases, own: this.own };
+		this.reservations = new Reservations(dependencies);
+		const common = { ...dependencies, leases: this.leases, own: this.own, reservations: this.reservations };
+		this.begun = new BegunTests(common);
 		this.gossip = new LeaseGossip({ ...common, accept: (now, lease) => this.#acceptLease(now, lease) });
 		this.#free = new FreeBlocks(common);
-		this.#conflictDependencies = { ...common, free: this.#free };
+		this.#conflictDependencies = { ...common, free: this.#free, shareDone: (exponent) => this.begun.shareDone(exponent) };
 	}
 
 	/** After a restart, continues with the blocks of the last lease, unless it has expired. */
@@ -68,7 +77,9 @@ export class Scheduler {
 		this.own.leaseNumber = number;
 		this.#secondsPerBlock = this.#workSecondsIn(WORK_PER_LEASE_MS) / Math.max(1, blocks.length);
 		if (until <= now) return;
-		const unfinished = this.#dependencies.evidence.knowledge.openBlocks(blocks.length, (block) => !blocks.includes(block));
+		const begunByOthers = this.reservations.blocksOfOthers(now);
+		const isSkipped = (block: number): boolean => !blocks.includes(block) || begunByOthers.has(block);
+		const unfinished = this.#dependencies.evidence.knowledge.openBlocks(blocks.length, isSkipped);
 		for (const block of unfinished) this.own.add(block);
 		if (!this.own.isEmpty) this.own.renew(now);
 	}
@@ -82,6 +93,8 @@ export class Scheduler {
 		this.activeTrustedCount = hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) ? trustedCount : evidence.trust.trustedKeys.length;
 		this.#nodeCount = 1 + this.activeTrustedCount + Math.min(this.leases.active.size - trustedCount, MAX_COUNTED_UNTRUSTED_KEYS);
 		this.own.renewIfHalfExpired(now);
+		this.reservations.onTick(now);
+		this.begun.update(now);
 	}
 
 	/** Returns the next exponent to test. Takes more blocks if little work is left. */
@@ -105,11 +118,13 @@ export class Scheduler {
 	}
 
 	#takeBlocks(now: number): void {
-		const { emit, journals, secondsPerTest } = this.#dependencies;
+		const { emit, evidence, journals, random, secondsPerTest } = this.#dependencies;
+		const { frontier } = evidence.knowledge;
+		const isWide = frontier !== null && secondsPerTest(frontier) > MAX_LEASE_SECONDS;
 		const slotsLeftInLease = MAX_BLOCKS_PER_LEASE - this.own.blocksToLease(now).length;
 		const blocksWanted = Math.max(1, Math.ceil(this.#workSecondsIn(WORK_PER_LEASE_MS) / this.#secondsPerBlock));
 		const maxBlocks = Math.min(slotsLeftInLease, blocksWanted);
-		const windowSize = this.#windowSize(maxBlocks);
+		const windowSize = isWide ? WIDE_WINDOW_BLOCKS : this.#windowSize(maxBlocks);
 		const window = maxBlocks > 0 ? this.#findWindow(now, windowSize) : [];
 		if (window.length === 0) {
 			this.#retryAt = now + RETRY_DELAY_MS;
@@ -117,7 +132,8 @@ export class Scheduler {
 		}
 		this.#secondsPerBlock = secondsPerBlock(window, secondsPerTest);
 		const seconds = this.#secondsToTake(window.length, windowSize);
-		const chosen = chooseBlocks(window, { keyHash: journals.table.own.keyHash, seconds, maxBlocks, secondsPerTest });
+		const choice = { keyHash: journals.table.own.keyHash, seconds, maxBlocks, secondsPerTest };
+		const chosen = isWide ? [chooseAtRandom(window, random)] : chooseBlocks(window, choice);
 		for (const block of chosen) this.own.add(block);
 		this.#isFirstLease = false;
 		const exponents = chosen.reduce((sum, { open }) => sum + open.length, 0);

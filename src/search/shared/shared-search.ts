@@ -4,32 +4,39 @@
 // - Journals publishes this node's results in a signed log, and replicates the logs of other keys.
 // - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
 // - Finders decides who is credited with a prime, and Termination when the node may exit.
+// - Agenda stores the work that a restart must continue, and Mistakes retires the key of a node that has computed a wrong residue.
 import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import { Journals, type JournalsOutput } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { MIN_SHARED_EXPONENT } from "../limits.ts";
+import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { isNotice, type Notice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
-import { type ListedFactor, packFactors } from "../record.ts";
-import type {
-	Ask,
-	Journal,
-	PartDependencies,
-	Partner,
-	RestoredSearch,
-	SharedInput,
-	SharedOutput,
-	SharedSearchDependencies,
-	SharedSearchOptions,
-	TestOutcome,
+import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
+import { Agenda } from "./agenda.ts";
+import {
+	type Ask,
+	event,
+	type Journal,
+	type PartDependencies,
+	type PartialDownload,
+	type Partner,
+	type RestoredSearch,
+	type SharedInput,
+	type SharedOutput,
+	type SharedSearchDependencies,
+	type SharedSearchOptions,
+	type TestOutcome,
 } from "./events.ts";
 import { type Consequences, Evidence } from "./evidence.ts";
 import { Finders } from "./finders.ts";
+import { Mistakes } from "./mistakes.ts";
 import { Proofs } from "./proofs.ts";
-import { RunningTests, type Test } from "./running-tests.ts";
+import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
+import type { Test } from "./stored-agenda.ts";
 import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
@@ -47,12 +54,15 @@ export class SharedSearch {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
+	readonly mistakes: Mistakes;
+	readonly #agenda: Agenda;
+	readonly #secondsPerTest: (exponent: number) => number;
 	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers tests them itself, and publishes no results. */
 	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
 	readonly #termination = new Termination(this);
-	/** What the database returned. Set from the input "start" until "loaded". */
-	#restored: RestoredSearch | null = null;
+	/** What earlier runs have left. Set from the input "start" until "loaded". */
+	#restored: (RestoredSearch & { readonly notices: [key: string, Notice][]; downloads: readonly PartialDownload[] }) | null = null;
 	#isLoaded = false;
 	/** paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all. */
 	#mode: "searching" | "paused" | "stopped" = "stopped";
@@ -72,8 +82,11 @@ export class SharedSearch {
 		const options = configured.workers > 0 ? configured : { ...configured, from: Math.max(configured.from, MIN_SHARED_EXPONENT) };
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
+		this.#secondsPerTest = dependencies.secondsPerTest;
+		const unixMs = (time: number): number => time + (dependencies.clockLagMs?.() ?? 0);
 		this.journals = new Journals(options.key, {
 			...dependencies,
+			unixMs,
 			ask: this.#ask,
 			emit: (output) => this.#onJournalsOutput(output),
 			isConfirmed: ({ number }) => this.evidence.trust.confirmed(number) > 0,
@@ -81,6 +94,7 @@ export class SharedSearch {
 		const common: PartDependencies = {
 			...dependencies,
 			options,
+			unixMs,
 			ask: this.#ask,
 			emit: this.#emit,
 			journals: this.journals,
@@ -93,6 +107,9 @@ export class SharedSearch {
 		this.scheduler = new Scheduler({ ...common, evidence: this.evidence, tests: this.tests });
 		this.finders = new Finders({ ...common, trust: this.evidence.trust, leases: this.scheduler.leases });
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
+		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
+		const { evidence, mistakes, proofs } = this;
+		this.#agenda = new Agenda({ ...common, begun: this.scheduler.begun, evidence, mistakes, proofs });
 		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
 		this.#smallDoneUpTo = smallRange.from - 1;
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
@@ -115,7 +132,7 @@ export class SharedSearch {
 		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onlineSince = now;
 		this.#dispatch(now, input);
 		if (!this.#isLoaded) return this.#outputs;
-		if (this.#mode !== "stopped" && this.options.workers > 0) this.#startTests(now);
+		if (this.#mode !== "stopped" && this.options.workers > 0 && !this.mistakes.isFound) this.#startTests(now);
 		// An idle node has no further results to wait for.
 		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
 		this.#outputs.push(...this.#termination.update(now));
@@ -125,7 +142,7 @@ export class SharedSearch {
 	/** When the next "timer" input is due. */
 	timerAt(): number {
 		if (!this.#isLoaded) return Number.POSITIVE_INFINITY;
-		const dueAt = Math.min(this.#nextTickAt, this.journals.timerAt, this.scheduler.gossip.forwarding.dueAt);
+		const dueAt = Math.min(this.#nextTickAt, this.journals.timerAt, this.proofs.fetcher.timerAt, this.scheduler.gossip.forwarding.dueAt);
 		return Math.max(dueAt, this.#lastTimerAt + MIN_TIMER_INTERVAL_MS);
 	}
 
@@ -136,6 +153,11 @@ export class SharedSearch {
 	/** Whether no exponent of the range needs a test, and all results of this node are in its journal. */
 	get isFinished(): boolean {
 		return this.#isLoaded && this.#termination.isFinished;
+	}
+
+	/** Whether this node has to be restarted with a new key. One that has given up gets its new key when its user starts it again. */
+	get needsNewKey(): boolean {
+		return this.journals.isKeyUnusable && !this.mistakes.hasGivenUp;
 	}
 
 	/** Whether this node may exit. */
@@ -150,6 +172,9 @@ export class SharedSearch {
 				return this.#restore(now, input.restored);
 			case "restored-records":
 				return this.#restoreRecords(now, input.records);
+			case "files-found":
+				this.#restored!.downloads = input.downloads;
+				return scheduler.begun.addSaves(input.saves);
 			case "loaded":
 				return this.#onLoaded(now);
 			case "timer":
@@ -161,9 +186,9 @@ export class SharedSearch {
 				if (this.#mode === "searching") this.#mode = "paused";
 				return;
 			case "stop-search":
-				return this.#stopTests();
+				return this.#stopTests(now);
 			case "stop":
-				this.#stopTests();
+				this.#stopTests(now);
 				if (this.options.workers > 0) evidence.storeTrust();
 				return journals.writer.write(now);
 			case "tested":
@@ -183,6 +208,7 @@ export class SharedSearch {
 				return journals.announcer.greet(journals.partners.add(input.partner), scheduler.gossip.reportedCount(now));
 			case "unlinked":
 				scheduler.gossip.onUnlinked(input.link);
+				proofs.fetcher.onUnlinked(input.link);
 				return journals.onUnlinked(now, input.link);
 			case "shared-message":
 				return this.#onMessage(now, input.from, input.message);
@@ -213,16 +239,18 @@ export class SharedSearch {
 				const isNewPartner = journals.partners.get(from.link)?.isActive === false;
 				if (journals.partners.active().length === 0) this.#onlineSince = now;
 				journals.onHave(now, from, message.data);
-				if (isNewPartner) scheduler.gossip.welcome(from, message.data.leases ?? 0);
-				return;
+				if (!isNewPartner) return;
+				scheduler.gossip.welcome(from, message.data.leases ?? 0);
+				return proofs.onNewPartner(now);
 			}
 			case "WANT":
 				return journals.server.onWant(now, from, message.data);
 			case "RESULT":
 				return journals.fetcher.onResult(now, from, message.data);
 			case "PIECE":
-				if (message.data.bytes === undefined) return journals.server.onPieceRequest(now, from, message.data);
-				return proofs.fetcher.onPiece(now, from, message.data);
+				if (message.data.bytes !== undefined) return proofs.fetcher.onPiece(now, from, message.data);
+				proofs.fetcher.onAsked(now, from);
+				return journals.server.onPieceRequest(now, from, message.data);
 		}
 	}
 
@@ -232,19 +260,22 @@ export class SharedSearch {
 		this.#lastTimerAt = now;
 		journals.onTimer(now);
 		scheduler.gossip.onTimer(now);
+		if (now >= proofs.fetcher.timerAt) proofs.fetcher.onTimer(now);
 		if (now < this.#nextTickAt) return;
 		this.#nextTickAt = now + TICK_INTERVAL_MS;
 		scheduler.onTick(now);
 		proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
 		evidence.disputes.queueChecks(now);
+		this.#agenda.store(now, { isUrgent: false });
 	}
 
 	// Start-up
 
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
-		this.#restored = restored;
+		this.#restored = { ...restored, notices: [], downloads: [] };
+		this.#agenda.restore(restored.agenda);
 		// A node takes new blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
@@ -257,7 +288,10 @@ export class SharedSearch {
 		const numbersOf = (keys: readonly string[]): number[] => keys.flatMap((key) => journals.table.find(key)?.number ?? []);
 		// A node without workers cannot check anybody, so it trusts every key until that key is shown to be wrong.
 		const trusted = options.workers > 0 ? restored.known : restored.journals.map(({ key }) => key);
-		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...journals.forks.keys()]));
+		const retired = this.mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
+		for (const key of retired)
+			if (!restored.wrong.includes(key)) this.#emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
+		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]));
 	}
 
 	#restoreRecords(now: number, records: PackedRecords): void {
@@ -265,42 +299,83 @@ export class SharedSearch {
 		const numbers = Uint32Array.from(this.#restored!.journals, ({ key }) => this.journals.table.find(key)?.number ?? NOBODY);
 		this.evidence.restoreRecords(now, records, numbers);
 		for (const { key, ...statement } of records.finders) if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
+		for (const notice of records.notices ?? []) {
+			const { key } = this.#restored!.journals[notice.key]!;
+			this.#restored!.notices.push([key, notice]);
+		}
 	}
 
 	#onLoaded(now: number): void {
-		const { lease, unwritten } = this.#restored!;
+		const { downloads, lease, notices: byKey, unwritten } = this.#restored!;
+		const { journals, options, proofs, scheduler } = this;
 		this.#restored = null;
 		this.#isLoaded = true;
 		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: unwritten })));
 		this.#nextTickAt = now;
-		this.journals.start(now);
-		if (lease !== null && this.options.workers > 0) this.scheduler.restore(now, lease);
+		journals.start(now);
+		this.evidence.disputes.endObsolete();
+		const notices = byKey.flatMap(([key, notice]) => {
+			const number = journals.table.find(key)?.number;
+			return number === undefined ? [] : { ...notice, key: number };
+		});
+		// Batches that arrived during the loading may stand before older ones.
+		notices.sort((a, b) => a.time - b.time);
+		for (const notice of notices) scheduler.reservations.onNotice(now, notice);
+		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
+		if (lease !== null && options.workers > 0) scheduler.restore(now, lease);
+		scheduler.begun.update(now);
 	}
 
 	// Tests
 
 	#startTests(now: number): void {
-		if (this.small.isDone) this.tests.fill(() => this.#nextTest(now));
+		if (this.small.isDone) this.#startSharedTests(now);
 		else if (this.isSearching && this.small.above === null) this.#feedSmallSearch({ type: "search", above: this.#smallDoneUpTo });
 	}
 
-	/** Checks of other keys' results come before this node's own blocks. */
+	/** A long test is reserved and stored at once. Others wait for the next tick, by which most have ended. */
+	#startSharedTests(now: number): void {
+		const { begun } = this.scheduler;
+		let hasLongTest = false;
+		this.tests.fill(() => {
+			const test = this.#nextTest(now);
+			if (test === undefined) return undefined;
+			begun.onStarted(now, test);
+			hasLongTest ||= this.#isLong(test.exponent);
+			return test;
+		});
+		if (!hasLongTest) return;
+		begun.update(now);
+		this.#agenda.store(now, { isUrgent: false });
+	}
+
+	#isLong(exponent: number): boolean {
+		return isLongTest(exponent, this.#secondsPerTest(exponent));
+	}
+
+	/** Begun tests come first, then checks of other keys' results, then this node's own blocks. */
 	#nextTest(now: number): Test | undefined {
 		const { evidence, proofs, scheduler, tests } = this;
+		const begun = scheduler.begun.next(now, this.isSearching);
+		if (begun !== undefined) return begun;
 		for (let check = evidence.checks.next(now); check !== undefined; check = evidence.checks.next(now)) {
 			const { exponent, reason } = check;
-			if (tests.has(exponent) || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			// A double check waits for a free worker. If tests are long, somebody has usually checked the proof by then.
+			const isDone = reason === "double-check" && this.#isLong(exponent) && evidence.knowledge.state(exponent) === "double-checked";
+			if (isDone || tests.has(exponent) || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
 		const exponent = this.isSearching ? scheduler.next(now) : undefined;
 		return exponent === undefined ? undefined : { exponent, reason: "own-block" };
 	}
 
-	#stopTests(): void {
+	#stopTests(now: number): void {
 		this.#mode = "stopped";
 		this.#feedSmallSearch({ type: "stop-search" });
-		for (const { exponent, reason } of this.tests.cancelAll()) if (reason !== "own-block") this.evidence.checks.add(exponent, reason);
+		this.scheduler.begun.suspend(now);
+		this.tests.cancelAll();
 		this.scheduler.own.clear();
+		if (this.#isLoaded) this.#agenda.store(now, { isUrgent: true });
 	}
 
 	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
@@ -317,12 +392,28 @@ export class SharedSearch {
 	#onTested(now: number, exponent: number, outcome: TestOutcome): void {
 		const reason = this.tests.onEnded(exponent, { hasResult: true });
 		if (reason === undefined) return;
+		this.scheduler.begun.onTested(exponent);
+		if (reason === "confirmation") return this.#onSecondRun(now, exponent, outcome);
 		this.scheduler.own.yieldedBlock = undefined;
 		this.scheduler.own.onResolved(now, exponent);
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
 		this.#apply(now, consequences);
-		const proof = outcome.kind === "factor" ? undefined : outcome.proof;
-		if (proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, proof);
+		if (outcome.kind === "factor") return;
+		if (outcome.proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, outcome.proof);
+		if (outcome.isUnconfirmed !== true) return;
+		this.#emit(event("prime-proved", { exponent }));
+		this.journals.writer.write(now);
+		this.scheduler.begun.restore([{ exponent, reason: "confirmation", kind: outcome.kind, done: 0 }]);
+		this.#agenda.store(now, { isUrgent: true });
+	}
+
+	/** The second run of a prime that this node has published with its proof. */
+	#onSecondRun(now: number, exponent: number, outcome: TestOutcome): void {
+		const result = { ...outcome, exponent };
+		if (claimsPrime(result)) return this.#emit(event("second-run-agrees", { exponent }));
+		const consequences = this.evidence.onTested(now, result, "prime");
+		consequences.ownMistake = exponent;
+		this.#apply(now, consequences);
 	}
 
 	/** The protocol has tested a prime that a peer announced. If it can, the search uses that result like one of its own checks of a claimed prime. */
@@ -342,7 +433,7 @@ export class SharedSearch {
 	}
 
 	/** Adjusts this node's own work to new results, and reports primes. */
-	#apply(now: number, { resolved, postponed, trusted, rejected, primes }: Consequences): void {
+	#apply(now: number, { resolved, postponed, trusted, rejected, primes, ownMistake }: Consequences): void {
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
 		for (const key of trusted) scheduler.onKeyTrusted(now, key);
@@ -350,6 +441,10 @@ export class SharedSearch {
 		for (const exponent of resolved) {
 			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
+		}
+		if (ownMistake !== null && !this.mistakes.isFound) {
+			this.mistakes.onFound(now, ownMistake);
+			return this.#stopTests(now);
 		}
 		for (const { exponent, isFound } of primes) {
 			const statement = finders.onPrimeProved(exponent, isFound);
@@ -372,7 +467,13 @@ export class SharedSearch {
 		scheduler.leases.onResults(now, journal.number, consequences.newResults);
 		this.#apply(now, consequences);
 		finders.onBatch(now, journal, batch);
-		if (options.workers > 0) proofs.onBatch(now, journal, batch);
+		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
+		for (const notice of notices) {
+			if (this.#restored !== null) this.#restored.notices.push([journal.key, notice]);
+			else scheduler.reservations.onNotice(now, notice);
+			if (this.#isLoaded && options.workers > 0) proofs.onNotice(now, notice);
+		}
+		if (this.#isLoaded && notices.length > 0) scheduler.begun.update(now);
 		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
 	}
 
@@ -383,6 +484,7 @@ export class SharedSearch {
 		for (const number of numbers) {
 			this.scheduler.leases.forget(number);
 			this.scheduler.gossip.forget(number);
+			this.scheduler.reservations.forget(number);
 			this.finders.forget(number);
 		}
 	}

@@ -39,10 +39,11 @@ export class Termination {
 		return [event("range-settled", { from, to })];
 	}
 
-	/** A node that can no longer use its key does not exit, because it first has to continue under a new one. */
+	/** A node that can no longer use its key does not exit, because it first has to continue under a new one. Nor does one that is confirming its prime. */
 	mayExit(now: number): boolean {
 		const { journals, proofs, scheduler, tests } = this.#search;
 		if (this.#resolvedSince === null || journals.isKeyUnusable) return false;
+		if (scheduler.begun.isConfirmingPrime && tests.size > 0) return false;
 		if (now - this.#resolvedSince >= EXIT_TIMEOUT_MS) return true;
 		if (journals.writer.pendingCount > 0 || tests.size > 0 || proofs.isBusy(now) || scheduler.leases.active.size > 0) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated;

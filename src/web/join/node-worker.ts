@@ -78,11 +78,14 @@ function updateStatus(changes: Partial<NodeStatus>): void {
 async function join({ url, name, network, peers, kernel, benchmarkExponent }: JoinOptions): Promise<void> {
 	const storage = await BrowserStorage.open();
 	setInterval(() => void storage.isTakenOver().then((hasMoved) => hasMoved && updateStatus({ hasMoved })), TAKEOVER_POLL_INTERVAL_MS);
-	const seed = (await storage.get<Uint8Array>("seed")) ?? newSeed();
+	const restored = storage.restoreState();
+	const storedSeed = (await storage.get<Uint8Array>("seed")) ?? newSeed();
+	// Peers reject a key that has signed a wrong result, so the next visit gets a new one.
+	const isRetired = restored.search?.agenda?.mistakes.some(({ key }) => key === identityOf(storedSeed).publicKey) === true;
+	const seed = isRetired ? newSeed() : storedSeed;
 	await storage.set("seed", seed);
 	const { publicKey, sign } = identityOf(seed);
 	const id = idOfKey(publicKey);
-	const restored = storage.restoreState();
 	updateStatus({ id, primes: restored.node.primes.map(({ exponent, finder }) => ({ exponent, isOwnFind: finder === id, seconds: null })) });
 	sendToEngine({ type: "kernel", bytes: kernel });
 	benchmark(benchmarkExponent, (benchmarkSeconds) => updateStatus({ benchmarkSeconds }));

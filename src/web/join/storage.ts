@@ -13,6 +13,7 @@ import type { AcceptedPrime } from "../../protocol/base/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
+import { isNotice, type Notice } from "../../search/notices.ts";
 import type { Want } from "../../search/payloads.ts";
 import { findersIn, packRecord } from "../../search/record.ts";
 import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
@@ -89,15 +90,17 @@ export class BrowserStorage {
 	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
+		const notices: Notice[] = [];
 		for (const [journalIndex, batches] of [...this.#journals.values()].entries())
 			for (const { batch } of batches) {
 				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...finder, key: journalIndex });
+				for (const record of batch.records.filter(isNotice)) notices.push({ key: journalIndex, time: batch.time, record });
 				for (const record of recordsOf(batch)) {
 					const { kind, high: residueHigh, low: residueLow, shift: testShift } = packRecord(record);
 					rows.push(journalIndex, record.exponent, kind, residueHigh, residueLow, testShift);
 				}
 			}
-		return { rows: Uint32Array.from(rows), finders };
+		return { rows: Uint32Array.from(rows), finders, notices };
 	}
 
 	/** Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node calls again with the same object. */
@@ -148,6 +151,7 @@ export class BrowserStorage {
 			...(change.rejectedKey !== undefined && { wrong: [...notes.wrong, change.rejectedKey] }),
 			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
 			lease: change.lease ?? notes.lease,
+			agenda: change.agenda ?? notes.agenda,
 			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
 			unwritten: change.unwritten ?? notes.unwritten,
 		};

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldSaves, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
+import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { SaveStore } from "../../../src/engine/saves/saves.ts";
 import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
@@ -42,7 +43,11 @@ describe("the save format", () => {
 	});
 
 	it("shows in its first bytes whether the test has finished", () => {
-		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toEqual({ isFinished: false, seconds: 1.5 });
+		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toEqual({
+			isFinished: false,
+			done: 100 / EXPONENT,
+			seconds: 1.5,
+		});
 		expect(summaryOf(Buffer.concat([...encodeSave(save(EXPONENT))]).subarray(0, 4096)).isFinished).toBe(true);
 	});
 });
@@ -103,6 +108,14 @@ describe("the saves of a test", () => {
 		await removeOldSaves(folder);
 		expect(await readdir(folder)).toEqual([]);
 		await removeOldSaves(path("missing"));
+	});
+
+	it("of a prime stay while its second run has a save, however long that takes, and only the first run is listed", async () => {
+		await open().write(save(EXPONENT));
+		await utimes(path("M521-prp.save"), 1, 1);
+		await new SaveStore(folder, "M521-prp-confirm1", () => {}).write(save(10));
+		await removeOldSaves(folder);
+		expect(await savedTests(folder)).toEqual([{ exponent: EXPONENT, done: 1 }]);
 	});
 
 	it("leave no temporary files of killed processes, but files that may still be written stay", async () => {

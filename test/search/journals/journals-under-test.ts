@@ -62,6 +62,7 @@ export class JournalsUnderTest {
 		};
 		this.journals = new Journals("own", {
 			random: () => 0,
+			unixMs: (time) => time,
 			sign: () => {
 				this.signedCount++;
 				return "";

@@ -29,6 +29,7 @@ class ServerUnderTest {
 		this.#readingLinks = new Set(readingLinks);
 		this.#journals = new Journals("own", {
 			random: () => 0,
+			unixMs: (time) => time,
 			sign: () => "",
 			hash: () => "",
 			isConfirmed: () => false,

@@ -22,7 +22,14 @@ function newChecks(activeTrustedCount = 0, search = { frontier: 5_000 }): Checks
 
 /** No other node is working, so this one is responsible for every dispute. */
 function newDisputes(checks: Checks): Disputes {
-	return new Disputes({ checks, knowledge: { records: () => [] }, trust: new Trust(), activeKeys: () => [], keyHashOf: () => 0 });
+	return new Disputes({
+		checks,
+		knowledge: { records: () => [] },
+		trust: new Trust(),
+		activeKeys: () => [],
+		keyHashOf: () => 0,
+		secondsPerTest: () => 1,
+	});
 }
 
 /** The key publishes a new residue. */

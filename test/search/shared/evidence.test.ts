@@ -15,6 +15,7 @@ const FALSE = "2222222222222222";
 class EvidenceUnderTest {
 	readonly #journals = new Journals("own", {
 		random: () => 0.5,
+		unixMs: (time) => time,
 		emit: () => {},
 		ask: () => {},
 		sign: () => "",

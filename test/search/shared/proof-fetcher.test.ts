@@ -1,5 +1,7 @@
 // Tests that proof files are fetched at the same time, and that slow partners are replaced. It runs in virtual time, and partners are functions.
 import { expect, it } from "vitest";
+import { TokenBucket } from "../../../src/common/token-bucket.ts";
+import { PIECE_RATE } from "../../../src/protocol/limits.ts";
 import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../../src/search/limits.ts";
 import { base64Length, type PublishedProof } from "../../../src/search/payloads.ts";
 import { Partners } from "../../../src/search/journals/partners.ts";
@@ -44,7 +46,7 @@ function runFetcher(
 	for (const each of proofs) fetcher.start(clock.now, each);
 	while (clock.now < forMs) {
 		clock.runUntil(clock.now + TICK_MS);
-		fetcher.onTick(clock.now);
+		fetcher.onTimer(clock.now);
 	}
 	return outcomes;
 }
@@ -74,17 +76,77 @@ it("a partner that is too slow is replaced by another one that has the file", ()
 		expect(runFetcher(partners, [proof(3)], 60_000).get(3)?.[0]).toBe("fetched");
 });
 
-it("a partial file is deleted if the last partner stops delivering it", () => {
+/** A fetcher whose partners are answered by hand. */
+function manualFetcher(partnerCount: number) {
 	const outputs: SharedOutput[] = [];
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	const partner = journals.partners.add({ link: 0, peer: 0 });
-	journals.partners.onHave(partner, { heads: [], forks: [] });
+	for (let link = 0; link < partnerCount; link++)
+		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, random: () => 0 }, () => {});
-	const { hash } = proof(3);
+	const requests = (): { to: Partner; hash: string; at: number }[] =>
+		outputs.flatMap((output) =>
+			output.type === "send" && output.payload.msg_type === "PIECE" ? { to: output.to[0]!, ...output.payload.data } : [],
+		);
+	/** Answers the latest request, with a piece or with "I do not have it". */
+	const answer = (now: number, hasFile: boolean): void => {
+		const bytes = hasFile ? "x".repeat(base64Length(PROOF_PIECE_BYTES)) : "";
+		for (const { to, hash, at } of requests().slice(-1)) fetcher.onPiece(now, to, { hash, at, bytes });
+	};
+	return { fetcher, outputs, answer, requests: () => requests().map(({ to, at }) => [to.link, at / PROOF_PIECE_BYTES]) };
+}
+
+it("a download continues from its last byte, with another partner or in a later attempt, until the file is discarded", () => {
+	const { fetcher, outputs, answer, requests } = manualFetcher(2);
 	fetcher.start(0, proof(3));
-	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });
-	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
-	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash });
+	for (const hasFile of [true, false, true, false]) answer(1, hasFile);
+	fetcher.start(2, proof(3));
+	for (const hasFile of [false, false]) answer(3, hasFile);
+	expect(requests().join(" ")).toBe("1,0 1,1 0,1 0,2 1,2 0,2");
+	expect(outputs.some(({ type }) => type === "drop-proof")).toBe(false);
+	fetcher.discard(proof(3).hash);
+	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash: proof(3).hash });
+});
+
+it("a file from an earlier run is continued if it is still wanted, and deleted otherwise", () => {
+	const { fetcher, outputs, requests } = manualFetcher(1);
+	const files = [3, 5].map((exponent) => ({ hash: proof(exponent).hash, bytes: 7.5 * PROOF_PIECE_BYTES }));
+	fetcher.restore(files, (hash) => hash === proof(3).hash);
+	expect(outputs).toEqual([{ type: "drop-proof", hash: proof(5).hash }]);
+	fetcher.start(0, proof(3));
+	expect(requests()).toEqual([[0, 7]]);
+});
+
+it("if the pieces of several partners give a wrong file, each partner is asked for all of it", () => {
+	const { fetcher, answer, requests } = manualFetcher(2);
+	fetcher.start(0, { ...proof(3), bytes: 2 * PROOF_PIECE_BYTES });
+	for (const hasFile of [true, false, true]) answer(1, hasFile);
+	fetcher.onWrongFile(2, 3);
+	for (const hasFile of [true, false]) answer(3, hasFile);
+	expect(requests().join(" ")).toBe("1,0 1,1 0,1 1,0 1,1 0,0");
+});
+
+it("a request that gets no answer is repeated once", () => {
+	const { fetcher, answer, requests } = manualFetcher(1);
+	fetcher.start(0, proof(3));
+	for (let piece = 0; piece < 30; piece++) answer(1, true);
+	for (let now = TICK_MS; now < 60_000; now += TICK_MS) fetcher.onTimer(now);
+	expect(requests().slice(29).join(" ")).toBe("0,29 0,30 0,30");
+});
+
+it.each([false, true])("requests stay within the link's rate limit; the partner downloads too: %s", (isMutual) => {
+	const { fetcher, answer, requests } = manualFetcher(1);
+	const limit = new TokenBucket(0, PIECE_RATE);
+	const seconds = 10;
+	fetcher.start(0, { ...proof(3), bytes: 10 * BYTES });
+	for (let now = 0, answered = 0; now < seconds * 1_000; now += 250) {
+		fetcher.onTimer(now);
+		for (; answered < requests().length; answered++) {
+			if (isMutual) fetcher.onAsked(now, { link: 0, peer: 0 });
+			expect(limit.take(now) && (!isMutual || limit.take(now))).toBe(true);
+			answer(now, true);
+		}
+	}
+	expect(requests().length * (isMutual ? 2 : 1)).toBeGreaterThan(0.9 * PIECE_RATE.perSecond * seconds);
 });
 
 it("a complete file is checked only once, even if the partner sends a further, empty piece", () => {

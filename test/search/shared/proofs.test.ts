@@ -41,7 +41,14 @@ function isProofRequested(exponent: number, power: number, trustedKeys: readonly
 			if (output.payload.msg_type === "PIECE") isRequested = true;
 			if (output.payload.msg_type !== "WANT") continue;
 			const [[key]] = output.payload.data as [Want];
-			const batch = { key, seq: 1, prev: "", time: 0, records: key === "other" ? records : records.slice(0, 1), sig: "" };
+			const batch = {
+				key,
+				seq: 1,
+				prev: "",
+				time: 0,
+				records: key === "other" ? records : [[exponent + 2, "R", "A".repeat(16), 1] as const],
+				sig: "",
+			};
 			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
 				if (question.type === "verify-batches")
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash01", bytes: 200 }] });
@@ -90,7 +97,7 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 
 it("the verdict on the proof of a deleted journal is not held against another key", () => {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 60, shareDone: () => 0, isFactor: () => false });
+	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 20, shareDone: () => 0, isFactor: () => false });
 	search.handle(0, { type: "start", restored: EMPTY_DATABASE });
 	search.handle(0, { type: "loaded" });
 	search.handle(0, { type: "linked", partner });
@@ -104,7 +111,7 @@ it("the verdict on the proof of a deleted journal is not held against another ke
 		];
 		const batch = { key, seq: 1, prev: "", time: 0, records, sig: "" };
 		search.evidence.addBatch(0, journal, batch);
-		search.proofs.onBatch(0, journal, batch);
+		search.proofs.onNotice(0, { key: journal.number, time: 0, record: records[1]! });
 		return journal;
 	};
 	const checkedHashes: string[] = [];

@@ -1,0 +1,34 @@
+// Looks into the folder of saves (checkpoint files) by their headers alone, since a save can have 60 MB.
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { open } from "../../platform/retrying-files.ts";
+import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
+
+/** The exponents with a save of a whole test or of P-1, each with the completed share of the test. */
+export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
+	const tests = [];
+	for (const name of await namesIn(folder)) {
+		const [, exponent, kind] = /^M(\d+)-(?:(ll|prp)|p-1-\d+)\.save$/.exec(name) ?? [];
+		// The engine reports a save that cannot be read when it tries to continue from it.
+		const summary = exponent === undefined ? undefined : await readSummary(join(folder, name)).catch(() => undefined);
+		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: kind === undefined ? 0 : summary.done });
+	}
+	return tests;
+}
+
+export function namesIn(folder: string): Promise<string[]> {
+	return readdir(folder).catch(() => []);
+}
+
+/** Returns undefined if the file is not a save or does not exist. */
+export async function readSummary(path: string): Promise<ReturnType<typeof summaryOf> | undefined> {
+	await using file = await open(path, "r").catch(() => undefined);
+	if (file === undefined) return undefined;
+	try {
+		const { buffer, bytesRead } = await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0);
+		return summaryOf(buffer.subarray(0, bytesRead));
+	} catch (error) {
+		if (error instanceof InvalidSaveError) return undefined;
+		throw error;
+	}
+}

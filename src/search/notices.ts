@@ -1,0 +1,42 @@
+// Notices are the records in a journal that say what its owner is doing, as opposed to what it has
+// found. Unlike a lease, a notice is stored and passed on by every node, so it is still known while
+// its owner is switched off. Nodes of earlier releases pass notices on without reading them.
+import { isCount, type WireRecord } from "./record.ts";
+
+export interface Notice {
+	/** The number of the journal; in PackedRecords, its index. */
+	readonly key: number;
+	/** When its batch was written, by the owner's clock: Unix seconds. */
+	readonly time: number;
+	readonly record: WireRecord;
+}
+
+/** Progress is written in millionths, because half a minute is 12 millionths of a month. */
+const PROGRESS_UNITS = 1_000_000;
+
+/** The kinds are A (reservation), T (the check of a proof has begun) and P (a proof is offered). */
+export function isNotice([, kind]: WireRecord): boolean {
+	return kind === "A" || kind === "T" || kind === "P";
+}
+
+/** `done` is the completed share of the test, from 0 to 1. With null, the reservation ends. */
+export function reservationToWire(exponent: number, done: number | null): WireRecord {
+	return done === null ? [exponent, "A"] : [exponent, "A", Math.floor(done * PROGRESS_UNITS)];
+}
+
+/** The inverse of reservationToWire(); undefined for any other record. */
+export function reservationIn([exponent, kind, units]: WireRecord): { exponent: number; done: number | null } | undefined {
+	if (kind !== "A") return undefined;
+	if (units === undefined) return { exponent, done: null };
+	return isCount(units) && units <= PROGRESS_UNITS ? { exponent, done: units / PROGRESS_UNITS } : undefined;
+}
+
+/** Says that the owner is checking a proof for the exponent, and expects to need at most this long. */
+export function turnToWire(exponent: number, seconds: number): WireRecord {
+	return [exponent, "T", Math.ceil(seconds)];
+}
+
+/** The inverse of turnToWire(); undefined for any other record. */
+export function turnIn([exponent, kind, seconds]: WireRecord): { exponent: number; seconds: number } | undefined {
+	return kind === "T" && isCount(seconds) ? { exponent, seconds } : undefined;
+}

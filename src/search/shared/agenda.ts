@@ -1,0 +1,54 @@
+// The agenda is what this node still has to do, and what it must remember about itself: everything
+// that a restart needs and that does not follow from the journals. It is stored as one JSON value
+// whenever it has changed.
+import type { BegunTests } from "./begun-tests.ts";
+import type { PartDependencies } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Mistakes } from "./mistakes.ts";
+import type { Proofs } from "./proofs.ts";
+import type { StoredAgenda } from "./stored-agenda.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit"> {
+	readonly begun: BegunTests;
+	readonly evidence: Pick<Evidence, "checks" | "disputes">;
+	readonly mistakes: Mistakes;
+	readonly proofs: Pick<Proofs, "replacedChecks">;
+}
+
+const EMPTY: StoredAgenda = { tests: [], lostShare: 0, checks: [], disputes: [], mistakes: [] };
+/** Of checks, and of disputes. Only liars can cause more, and each change rewrites the whole agenda. */
+const MAX_STORED = 256;
+
+export class Agenda {
+	readonly #dependencies: Dependencies;
+	#storedText = JSON.stringify(EMPTY);
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	restore(stored: StoredAgenda = EMPTY): void {
+		const { begun, evidence, mistakes } = this.#dependencies;
+		this.#storedText = JSON.stringify(stored);
+		begun.restore(stored.tests);
+		begun.lostShare = stored.lostShare;
+		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
+		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
+		mistakes.recent = stored.mistakes;
+	}
+
+	/** Stores the agenda if it has changed. isUrgent: with the exact progress of the tests, and durably. */
+	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
+		const { begun, emit, evidence, mistakes, proofs } = this.#dependencies;
+		const agenda: StoredAgenda = {
+			tests: begun.toStore(now, isUrgent),
+			lostShare: begun.lostShare,
+			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
+			disputes: evidence.disputes.all.slice(0, MAX_STORED),
+			mistakes: mistakes.recent,
+		};
+		const text = JSON.stringify(agenda);
+		if (text !== this.#storedText) emit({ type: "store", change: { agenda }, isDurable: isUrgent });
+		this.#storedText = text;
+	}
+}

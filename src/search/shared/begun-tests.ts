@@ -1,0 +1,226 @@
+// The tests that this node has begun and not finished. They outlive Sleep and restarts (agenda.ts),
+// and are continued before anything new is started, whatever has become of the lease.
+//
+// For a long test the node writes a reservation into its journal (reservations.ts), and repeats it
+// as the test advances. If two keys have reserved one exponent, the one that has done less gives
+// way. Both compare the same two records, so they reach the same decision. A record may be days
+// old, so a node that is further than the other's record first publishes its progress, but only
+// once: otherwise two nodes that work in shifts would overtake each other forever.
+import { weight } from "../blocks.ts";
+import { DAY_MS, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { reservationToWire } from "../notices.ts";
+import { event, type PartDependencies, type SavedTest } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { OwnBlocks } from "./own-blocks.ts";
+import type { Reservation, Reservations } from "./reservations.ts";
+import type { RunningTests } from "./running-tests.ts";
+import type { BegunTest, Test } from "./stored-agenda.ts";
+import { OWN } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"> {
+	readonly evidence: Evidence;
+	readonly own: Pick<OwnBlocks, "leave" | "resume">;
+	readonly reservations: Reservations;
+	readonly tests: Pick<RunningTests, "has">;
+}
+
+type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
+	/** When the test was first started in this process; minus infinity if it was begun earlier. */
+	readonly startedAt: number;
+	isRunning: boolean;
+};
+
+/** A test that is not long is remembered once it has run for this time. Shorter ones would only keep the disk busy. */
+const REMEMBER_AFTER_MS = 3_000;
+/** Less work counts as none. So a node that chose an exponent before it had met its peers leaves it to whoever reserved it earlier. */
+const MIN_COUNTED_WORK_SECONDS = 30;
+/** A reservation is repeated when the progress has doubled or grown by `step`, within these intervals. Prime95 too reports at least weekly. */
+const REPEAT = { step: 1 / 20, minMs: 3_600_000, maxMs: 7 * DAY_MS };
+/**
+ * Anybody can claim to be further. So between two results a node stops giving way once it has left
+ * this share of a test to others, and it never leaves a test that is this far to an untrusted key.
+ */
+const MAX_LOST_SHARE = 1 / 2;
+/** Leaving a test counts as at least this loss, which limits how often it can happen. */
+const MIN_LOST_SHARE = 1 / 256;
+
+export class BegunTests {
+	readonly #dependencies: Dependencies;
+	readonly #entries = new Map<number, Entry>();
+	/** How much of a test this node has left to others since its last result. */
+	lostShare = 0;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	restore(tests: readonly BegunTest[]): void {
+		for (const test of tests) this.#entries.set(test.exponent, { ...test, startedAt: Number.NEGATIVE_INFINITY, isRunning: false });
+	}
+
+	/** Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues unless another key has taken its exponent. */
+	addSaves(saves: readonly SavedTest[]): void {
+		for (const { exponent, done } of saves) {
+			const entry = this.#entries.get(exponent);
+			if (entry !== undefined) entry.done = Math.max(entry.done, done);
+			else if (exponent >= MIN_SHARED_EXPONENT) this.restore([{ exponent, reason: "own-block", done, isLeft: true }]);
+		}
+	}
+
+	/** The tests to continue after a restart. Unless `isExact`, progress is rounded down to one digit, so that the list rarely changes. */
+	toStore(now: number, isExact: boolean): BegunTest[] {
+		const entries = [...this.#entries.values()].filter((entry) => this.#isWorthRemembering(now, entry));
+		return entries.map(({ exponent, reason, kind, done, isLeft, hasAnswered, isRunning }) => {
+			const unit = isExact || !isRunning || done === 0 ? 0 : 10 ** Math.floor(Math.log10(done));
+			return { exponent, reason, kind, done: unit === 0 ? done : Math.floor(done / unit) * unit, isLeft, hasAnswered };
+		});
+	}
+
+	/** Unlike the engine, this knows the progress of a test right after a restart. */
+	shareDone(exponent: number): number {
+		return Math.max(this.#dependencies.shareDone(exponent), this.#entries.get(exponent)?.done ?? 0);
+	}
+
+	has(exponent: number): boolean {
+		return this.#entries.has(exponent);
+	}
+
+	get isConfirmingPrime(): boolean {
+		return [...this.#entries.values()].some(({ reason }) => reason === "confirmation");
+	}
+
+	/** The begun test to continue now, the most advanced first. Unless `isSearching`, only checks continue. */
+	next(now: number, isSearching: boolean): Test | undefined {
+		const { emit, own, tests } = this.#dependencies;
+		let best: Entry | undefined;
+		for (const entry of this.#entries.values()) {
+			if (entry.isRunning || tests.has(entry.exponent) || (entry.reason === "own-block" && !isSearching)) continue;
+			if (entry.done > (best?.done ?? -1) && this.#isNeeded(entry) && this.#mayContinue(now, entry)) best = entry;
+		}
+		if (best === undefined) return undefined;
+		const { exponent, reason, kind, done } = best;
+		if (this.#countedShare(best) > 0) emit(event("test-continued", { exponent, done: Number(done.toFixed(4)) }));
+		if (reason === "own-block") own.resume(now, exponent);
+		return { exponent, reason, kind };
+	}
+
+	/** Call this for every test that is started or continued. */
+	onStarted(now: number, test: Test): void {
+		const earlier = this.#entries.get(test.exponent);
+		const entry = earlier === undefined || earlier.isRunning ? { done: 0, startedAt: now } : earlier;
+		this.#entries.set(test.exponent, { ...entry, ...test, isLeft: undefined, isRunning: true });
+	}
+
+	onTested(exponent: number): void {
+		this.#entries.delete(exponent);
+		this.lostShare = 0;
+	}
+
+	/** Call this before all running tests are cancelled. Checks and tests that are worth it continue later. */
+	suspend(now: number): void {
+		this.#refresh();
+		for (const entry of this.#entries.values()) {
+			if (this.#isWorthRemembering(now, entry)) entry.isRunning = false;
+			else this.#entries.delete(entry.exponent);
+		}
+	}
+
+	/** Gives way where another key has done more, and writes the reservations that are due. */
+	update(now: number): void {
+		const { journals, options, reservations, secondsPerTest } = this.#dependencies;
+		this.#refresh();
+		if (options.workers === 0) return;
+		const pendingBefore = journals.writer.pendingCount;
+		for (const entry of this.#entries.values()) {
+			const { exponent } = entry;
+			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
+			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
+			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry)) this.#reserve(now, entry);
+		}
+		for (const { exponent } of reservations.own) {
+			const entry = this.#entries.get(exponent);
+			if ((entry === undefined || entry.isLeft === true) && reservations.isReservable(OWN, exponent)) this.#write(now, exponent, null);
+		}
+		if (journals.writer.pendingCount > pendingBefore) journals.writer.write(now);
+	}
+
+	/** Notes the progress of the running tests, and forgets those that have ended or are no longer needed. */
+	#refresh(): void {
+		for (const entry of this.#entries.values()) {
+			const { exponent, isRunning } = entry;
+			if (isRunning ? !this.#dependencies.tests.has(exponent) : !this.#isNeeded(entry)) this.#entries.delete(exponent);
+			else if (isRunning) entry.done = this.shareDone(exponent);
+		}
+	}
+
+	#isWorthRemembering(now: number, { exponent, reason, startedAt }: Entry): boolean {
+		if (reason !== "own-block" || now - startedAt >= REMEMBER_AFTER_MS) return true;
+		return isLongTest(exponent, this.#dependencies.secondsPerTest(exponent));
+	}
+
+	#isNeeded({ exponent, reason }: Entry): boolean {
+		const { evidence } = this.#dependencies;
+		if (reason === "own-block") return !evidence.isResolved(exponent);
+		if (evidence.knowledge.state(exponent) === "factored") return false;
+		if (reason === "dispute") return !evidence.isTestedHere(exponent) || evidence.disputes.has(exponent);
+		return reason === "confirmation" || !evidence.isTestedHere(exponent);
+	}
+
+	/** A test outside the range waits until a later start has it in its range again. */
+	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
+		const { evidence, options, reservations } = this.#dependencies;
+		if (reason !== "own-block") return true;
+		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
+		return !isLeft || (reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent));
+	}
+
+	// Reservations
+
+	#countedShare({ exponent, done }: Entry): number {
+		return done * this.#dependencies.secondsPerTest(exponent) < MIN_COUNTED_WORK_SECONDS ? 0 : done;
+	}
+
+	#isReservationDue(now: number, entry: Entry): boolean {
+		const { reservations, unixMs } = this.#dependencies;
+		const written = reservations.of(OWN, entry.exponent);
+		if (written === undefined) return true;
+		const age = unixMs(now) - written.writtenAt;
+		const hasAdvanced = this.#countedShare(entry) > written.done + Math.min(written.done, REPEAT.step);
+		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);
+	}
+
+	/** Whether this node has to give way. Publishes its progress first, if that could change the outcome. */
+	#isOutdone(now: number, entry: Entry): boolean {
+		const { evidence, journals, reservations, unixMs } = this.#dependencies;
+		const { exponent } = entry;
+		const rivals = reservations.rivalsOf(now, exponent);
+		if (entry.hasAnswered !== true && rivals.some(({ done }) => this.#countedShare(entry) > done)) {
+			entry.hasAnswered = true;
+			this.#reserve(now, entry);
+		}
+		if (this.lostShare >= MAX_LOST_SHARE) return false;
+		const own = reservations.of(OWN, exponent) ?? { done: this.#countedShare(entry), since: unixMs(now) };
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
+		const isAhead = ({ key, done, since }: Reservation): boolean =>
+			(done - own.done || own.since - since || weightOf(key) - weightOf(OWN)) > 0;
+		return rivals.some((rival) => isAhead(rival) && (entry.done < MAX_LOST_SHARE || evidence.trust.isTrusted(rival.key)));
+	}
+
+	#giveWay(now: number, entry: Entry): void {
+		this.#dependencies.own.leave(now, entry.exponent);
+		this.lostShare += Math.max(entry.done, MIN_LOST_SHARE);
+		if (this.#countedShare(entry) === 0) this.#entries.delete(entry.exponent);
+		else Object.assign(entry, { isLeft: true, isRunning: false, hasAnswered: undefined });
+	}
+
+	#reserve(now: number, entry: Entry): void {
+		this.#write(now, entry.exponent, this.#countedShare(entry));
+	}
+
+	#write(now: number, exponent: number, done: number | null): void {
+		const { journals, reservations, unixMs } = this.#dependencies;
+		const record = reservationToWire(exponent, done);
+		journals.writer.add(now, record);
+		reservations.onNotice(now, { key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
+	}
+}

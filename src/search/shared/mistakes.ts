@@ -1,0 +1,55 @@
+// What this node does when it finds that it has published a wrong residue. Its peers reject a key
+// for a single one, so all further work under that key would be in vain. The node therefore retires
+// the key, and is restarted with a new one (cli/run.ts). A machine that keeps making mistakes stops
+// searching instead, until its user starts it again.
+//
+// Other keys cannot provoke this: evidence.ts reports a mistake only if two of this node's own
+// computations contradict each other, or if a number that it called prime has a factor.
+import { DAY_MS } from "../limits.ts";
+import { resultsIn, type WireRecord } from "../record.ts";
+import { event, type PartDependencies } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Mistake } from "./stored-agenda.ts";
+import { OWN } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "secondsPerTest" | "unixMs"> {
+	readonly evidence: Pick<Evidence, "knowledge">;
+}
+
+/** A node gives up at this many mistakes within a month plus the time of a dozen tests. */
+const TOO_MANY = { count: 3, ms: 30 * DAY_MS, tests: 12 };
+const HINT = "run gimps-node torture, and check the machine's cooling, memory and overclocking";
+
+export class Mistakes {
+	readonly #dependencies: Dependencies;
+	/** The latest ones, oldest first. */
+	recent: readonly Mistake[] = [];
+	/** Whether this process has found a mistake. It then runs no more tests. */
+	isFound = false;
+	hasGivenUp = false;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** One of this node's residues for the exponent is wrong. */
+	onFound(now: number, exponent: number): void {
+		const { emit, journals, secondsPerTest, unixMs } = this.#dependencies;
+		const { key } = journals.table.own;
+		const at = unixMs(now);
+		this.recent = [...this.recent, { key, at }].slice(-TOO_MANY.count);
+		const periodMs = TOO_MANY.ms + TOO_MANY.tests * 1_000 * secondsPerTest(exponent);
+		this.isFound = true;
+		this.hasGivenUp = this.recent.length === TOO_MANY.count && at - this.recent[0]!.at < periodMs;
+		emit(event("own-mistake", { exponent, key, hint: HINT }));
+		if (this.hasGivenUp) emit(event("search-abandoned", { mistakes: TOO_MANY.count, hint: `${HINT}; then start the node again` }));
+		// The new key will publish the results that are still waiting, but not a doubtful one.
+		journals.writer.retire(now, (record) => record[0] !== exponent || this.#isConfirmed(record));
+	}
+
+	#isConfirmed(record: WireRecord): boolean {
+		const known = this.#dependencies.evidence.knowledge.records(record[0]);
+		const isShared = (res64: string): boolean => known.some((other) => other.key !== OWN && other.res64 === res64);
+		return resultsIn(record).every((result) => result.kind === "factor" || result.isByProof === true || isShared(result.res64));
+	}
+}

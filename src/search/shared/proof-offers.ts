@@ -1,0 +1,88 @@
+// The proofs that other keys have offered in their journals, as far as they are worth checking. An
+// offer is remembered even after somebody has checked it, because it may be needed for a dispute or
+// a double check. proofs.ts works through them.
+import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
+import type { Notice } from "../notices.ts";
+import { proofIn, type PublishedProof } from "../payloads.ts";
+import { isResidueOfPrime } from "../record.ts";
+import type { PartDependencies } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { OfferedProof } from "./proof-turns.ts";
+import { OWN } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "unixMs"> {
+	readonly evidence: Pick<Evidence, "isTestedHere" | "knowledge" | "trust">;
+}
+
+export interface Offer extends OfferedProof {
+	/** When it is this node's turn to check the proof. unscheduled: it has to meet its peers first. never: the check has become unnecessary. */
+	turnAt: number | "unscheduled" | "never";
+	failedDownloads: number;
+}
+
+export const MAX_OFFERS = 1_024;
+/** If checking a proof takes longer than MAX_TRUST_CHECK_MS, it may take at most this fraction of the time of the test. */
+const MAX_LONG_CHECK_FRACTION = 1 / 32;
+
+export class ProofOffers {
+	readonly #dependencies: Dependencies;
+	/** At most one for each key and exponent, the oldest first. */
+	readonly all = new Set<Offer>();
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** The offer that a notice makes; undefined if it makes none, or the proof is not worth checking. */
+	read(now: number, { key, time, record }: Notice): Offer | undefined {
+		const { evidence, journals, unixMs } = this.#dependencies;
+		const proof = proofIn(record);
+		if (proof === undefined || key === OWN || evidence.trust.isRejected(key)) return undefined;
+		const res64 = evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ?? null;
+		if (res64 === null || !this.#isWorthChecking(proof)) return undefined;
+		const offeredAt = Math.min(1_000 * time, unixMs(now));
+		return { ...proof, journal: journals.table.get(key), res64, offeredAt, turnAt: "unscheduled", failedDownloads: 0 };
+	}
+
+	/** Whether the same key has offered a proof for the exponent before. */
+	isRepeated({ exponent, journal }: Offer): boolean {
+		return this.#offersOf(exponent).some((offer) => offer.journal === journal);
+	}
+
+	best(exponent: number): Offer | undefined {
+		const { trust } = this.#dependencies.evidence;
+		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
+		return offers.find(({ journal }) => trust.isTrusted(journal.number)) ?? offers[0];
+	}
+
+	/** False if the prover is rejected, this node has a result of its own, a factor is known, or a trusted key has confirmed that the number is composite. */
+	needsCheck({ exponent, journal, res64 }: Offer): boolean {
+		const { evidence } = this.#dependencies;
+		const state = evidence.knowledge.state(exponent);
+		if (evidence.trust.isRejected(journal.number) || evidence.isTestedHere(exponent) || state === "factored") return false;
+		return state !== "double-checked" || isResidueOfPrime("PRP", res64);
+	}
+
+	/** An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted keys lose theirs first. */
+	toEvict(): Offer {
+		const { trust } = this.#dependencies.evidence;
+		for (const offer of this.all) if (offer.turnAt === "never") return offer;
+		const offersByKey = [...Map.groupBy(this.all, ({ journal }) => journal).values()];
+		const rankOf = (offers: Offer[]): number => offers.length + (trust.isTrusted(offers[0]!.journal.number) ? 0 : MAX_OFFERS);
+		return offersByKey.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a))[0]!;
+	}
+
+	#offersOf(exponent: number): Offer[] {
+		return [...this.all].filter((offer) => offer.exponent === exponent);
+	}
+
+	/** A long check is worthwhile only near the lowest open exponent, and only if it saves nearly the whole test. */
+	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
+		const { knowledge } = this.#dependencies.evidence;
+		if (knowledge.state(exponent) === "factored") return false;
+		const fractionOfTest = 2 ** -power;
+		if (1_000 * this.#dependencies.secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS) return true;
+		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
+		return isNear && fractionOfTest <= MAX_LONG_CHECK_FRACTION;
+	}
+}

@@ -1,0 +1,142 @@
+// Decides when it is this node's turn to check a proof, so that usually one node checks each. The
+// working nodes take their turns in the order of a rendezvous hash, until one has confirmed the
+// proof. A turn grows with the time that a check takes.
+//
+// That is enough for quick checks. A slow one takes hours, during which machines are switched on
+// and off, so the nodes do not agree on the order. A node that has begun a slow check therefore says
+// so in its journal (notices.ts), and the others wait. Keys are given by their journals' numbers.
+import { dropOldest } from "../../common/drop-oldest.ts";
+import { fnv1a, weight } from "../blocks.ts";
+import { BATCH_INTERVAL_MS } from "../limits.ts";
+import { type Notice, turnIn, turnToWire } from "../notices.ts";
+import type { PublishedProof } from "../payloads.ts";
+import { isResidueOfPrime } from "../record.ts";
+import type { Journal, PartDependencies } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import { OWN } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "activeKeys" | "journals" | "secondsPerTest" | "unixMs"> {
+	readonly evidence: Pick<Evidence, "knowledge" | "trust">;
+}
+
+/** A proof that a key has described in its journal. */
+export interface OfferedProof extends PublishedProof {
+	readonly journal: Journal;
+	/** The residue that the journal claims. */
+	readonly res64: string;
+	/** When it was offered: Unix milliseconds. */
+	readonly offeredAt: number;
+}
+
+/** A key's statement that it is checking a proof. The times are Unix milliseconds. */
+interface Turn {
+	readonly since: number;
+	readonly until: number;
+}
+
+/** The time from one node's turn to the next node's, if a check is quick. */
+export const QUICK_TURN_MS = 30_000;
+/** A turn for a slow check lasts this share of the check: enough to begin the download and say so. */
+const SLOW_TURN_SHARE = 1 / 4;
+/** However large the network, all nodes have had their turn at a slow check after this many turns. Only the prover's peers can get the file. */
+const MAX_SLOW_TURNS = 10;
+/** About the rate at which a link carries a proof. */
+const DOWNLOAD_BYTES_PER_MS = 1_000;
+/** What other keys say delays a check until the offer is at most as old as this many tests take. They may be the prover's accomplices. */
+const MAX_DELAY_TESTS = 3;
+const MAX_EXPONENTS = 4_096;
+const MAX_TURNS_PER_EXPONENT = 8;
+
+export class ProofTurns {
+	readonly #dependencies: Dependencies;
+	/** By exponent and key. */
+	readonly #turns = new Map<number, Map<number, Turn>>();
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** Whether downloading and checking the proof may take longer than a quick turn. */
+	isSlow(proof: PublishedProof): boolean {
+		return 2 * this.#checkMs(proof) > QUICK_TURN_MS;
+	}
+
+	/** How long this node lets others go first. All nodes check the proof of a prime, so there it waits for nobody. */
+	waitMs(offer: OfferedProof): number {
+		const { activeKeys, evidence, journals } = this.#dependencies;
+		const { exponent, journal: prover } = offer;
+		if (isResidueOfPrime("PRP", offer.res64)) return BATCH_INTERVAL_MS;
+		const isSlow = this.isSlow(offer);
+		// The prover cannot simply put an accomplice first, because the weights depend on the hash of its latest batch, and new keys are not trusted.
+		// Slow checks of a newcomer's proofs all go to the same node. Three of them make both trust each other, and each other's trusted keys.
+		const [salt, place] = isSlow && !evidence.trust.isTrusted(prover.number) ? [0, 0] : [fnv1a(prover.hash), exponent];
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash ^ salt, place);
+		const others = [...activeKeys()].filter((key) => key !== prover.number && (isSlow || evidence.trust.isTrusted(key)));
+		const earlierTurns = others.filter((key) => weightOf(key) > weightOf(OWN)).length;
+		if (!isSlow) return BATCH_INTERVAL_MS + QUICK_TURN_MS * earlierTurns;
+		const turnMs = Math.max(QUICK_TURN_MS, SLOW_TURN_SHARE * this.#checkMs(offer));
+		return BATCH_INTERVAL_MS + turnMs * earlierTurns * Math.min(1, MAX_SLOW_TURNS / (1 + others.length));
+	}
+
+	/** How much longer this node leaves a slow check to others, because one of them began it first or has finished it; 0 or less if it does not. */
+	leftToOthersMs(now: number, offer: OfferedProof): number {
+		const { evidence, journals, secondsPerTest, unixMs } = this.#dependencies;
+		const { exponent, offeredAt } = offer;
+		if (!this.isSlow(offer) || isResidueOfPrime("PRP", offer.res64)) return 0;
+		const testMs = 1_000 * secondsPerTest(exponent);
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
+		const ownSince = this.#liveTurn(now, OWN, exponent)?.since ?? Number.POSITIVE_INFINITY;
+		// A check by an untrusted key is repeated in the end, which is how a node that trusts nobody begins to. Each node waits for a different time.
+		let until = this.isCheckedByOthers(offer) ? offeredAt + testMs * (1 + (MAX_DELAY_TESTS - 1) * weightOf(OWN)) : 0;
+		for (const [key, turn] of this.#turns.get(exponent) ?? []) {
+			if (key === OWN || key === offer.journal.number || evidence.trust.isRejected(key)) continue;
+			if ((ownSince - turn.since || weightOf(key) - weightOf(OWN)) > 0) until = Math.max(until, turn.until);
+		}
+		return Math.min(until, offeredAt + MAX_DELAY_TESTS * testMs) - unixMs(now);
+	}
+
+	/** Whether a key other than the prover, trusted or not, has published the same residue. */
+	isCheckedByOthers({ exponent, journal, res64 }: OfferedProof): boolean {
+		const { knowledge, trust } = this.#dependencies.evidence;
+		return knowledge
+			.records(exponent)
+			.some((record) => record.key !== journal.number && record.res64 === res64 && !trust.isRejected(record.key));
+	}
+
+	/** Tells the others that this node is checking the proof, unless it has said so recently. `checks` is how many it has to do, this one included. */
+	announce(now: number, offer: OfferedProof, checks: number): void {
+		const { journals, unixMs } = this.#dependencies;
+		const { exponent } = offer;
+		const checkMs = this.#checkMs(offer);
+		if (!this.isSlow(offer) || (this.#liveTurn(now, OWN, exponent)?.until ?? 0) > unixMs(now) + checkMs / 2) return;
+		const record = turnToWire(exponent, ((1 + checks) * checkMs + QUICK_TURN_MS) / 1_000);
+		this.onNotice({ key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
+		journals.writer.add(now, record, Number.POSITIVE_INFINITY);
+	}
+
+	/** Applies a notice from a journal. Notices of other kinds are ignored. */
+	onNotice({ key, time, record }: Notice): void {
+		const read = turnIn(record);
+		if (read === undefined) return;
+		const turns = this.#turns.get(read.exponent) ?? new Map<number, Turn>();
+		const earlier = turns.get(key);
+		const since = earlier !== undefined && earlier.until >= 1_000 * time ? earlier.since : 1_000 * time;
+		turns.delete(key);
+		this.#turns.set(read.exponent, turns.set(key, { since, until: 1_000 * (time + read.seconds) }));
+		dropOldest(turns, MAX_TURNS_PER_EXPONENT);
+		dropOldest(this.#turns, MAX_EXPONENTS);
+	}
+
+	forget(key: number): void {
+		for (const turns of this.#turns.values()) turns.delete(key);
+	}
+
+	#liveTurn(now: number, key: number, exponent: number): Turn | undefined {
+		const turn = this.#turns.get(exponent)?.get(key);
+		return turn !== undefined && turn.until > this.#dependencies.unixMs(now) ? turn : undefined;
+	}
+
+	#checkMs({ exponent, power, bytes }: PublishedProof): number {
+		return 1_000 * this.#dependencies.secondsPerTest(exponent) * 2 ** -power + bytes / DOWNLOAD_BYTES_PER_MS;
+	}
+}

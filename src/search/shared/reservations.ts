@@ -1,0 +1,173 @@
+// Who has reserved which exponent. A lease ends within an hour of its holder's last sign of life,
+// but a long test is interrupted by nights and holidays. So its node also writes a reservation into
+// its journal (notices.ts), and repeats it with its progress (begun-tests.ts), much as Prime95
+// reports to GIMPS's server. Other nodes leave the exponent alone while the holder is away.
+//
+// Reservations cost nothing, so each limit below bounds what false ones can do: how many exponents
+// they keep from being tested, and for how long. Keys are given by the numbers of their journals.
+import { dropOldest } from "../../common/drop-oldest.ts";
+import { blockOf } from "../blocks.ts";
+import { DAY_MS, MAX_BLOCKS_PER_LEASE } from "../limits.ts";
+import { type Notice, reservationIn } from "../notices.ts";
+import type { PartDependencies } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import { OWN } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {
+	readonly evidence: Pick<Evidence, "isResolved" | "knowledge" | "trust">;
+}
+
+export interface Reservation {
+	readonly key: number;
+	readonly exponent: number;
+	/** The completed share of the test when the reservation was last written, from 0 to 1. */
+	readonly done: number;
+	/** When it was first written, and when last: Unix milliseconds by the holder's clock. */
+	readonly since: number;
+	readonly writtenAt: number;
+}
+
+/** A reservation that is not repeated expires after this time, as an assignment of PrimeNet does. */
+const EXPIRES_AFTER_MS = 60 * DAY_MS;
+/**
+ * However often it is repeated or passed to another key, a reservation times out after a fixed time
+ * plus that of some tests on this node. 8 are enough for a machine with half of this node's speed
+ * that runs 50 hours a week.
+ */
+const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25 };
+/** Untrusted keys together keep at most this many blocks from being chosen: those of 64 large machines. */
+const MAX_UNTRUSTED_BLOCKS = 1_024;
+const MAX_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
+const MAX_UNTRUSTED_RESERVATIONS = 16_384;
+const MAX_REMEMBERED_EXPONENTS = 65_536;
+/** A reservation from further in the future is ignored, because it would not expire in time. */
+const MAX_CLOCK_ERROR_MS = DAY_MS;
+const PRUNE_INTERVAL_MS = 60_000;
+
+export class Reservations {
+	readonly #dependencies: Dependencies;
+	/** By key and exponent; the least recently written first. */
+	readonly #byKey = new Map<number, Map<number, Reservation>>();
+	/** By exponent and key. */
+	readonly #byExponent = new Map<number, Map<number, Reservation>>();
+	/** When any key first reserved each exponent: Unix milliseconds. The timeout counts from there. */
+	readonly #firstReservedAt = new Map<number, number>();
+	#count = 0;
+	#pruneAt = Number.NEGATIVE_INFINITY;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** Applies a notice from a journal, this node's included. Notices of other kinds are ignored. */
+	onNotice(now: number, { key, time, record }: Notice): void {
+		const { evidence, unixMs } = this.#dependencies;
+		const read = reservationIn(record);
+		if (read === undefined) return;
+		const { exponent, done } = read;
+		const writtenAt = 1_000 * time;
+		const since = this.of(key, exponent)?.since ?? writtenAt;
+		this.#delete(key, exponent);
+		const age = unixMs(now) - writtenAt;
+		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent)) return;
+		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
+		this.#add({ key, exponent, done, since, writtenAt });
+		if (!this.#firstReservedAt.has(exponent)) this.#firstReservedAt.set(exponent, writtenAt);
+		dropOldest(this.#firstReservedAt, MAX_REMEMBERED_EXPONENTS);
+	}
+
+	/** Whether the exponent is in this node's range and needs a test, and the key has no result for it. */
+	isReservable(key: number, exponent: number): boolean {
+		const { evidence, options } = this.#dependencies;
+		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
+		if (evidence.trust.isRejected(key) || evidence.isResolved(exponent)) return false;
+		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
+	}
+
+	of(key: number, exponent: number): Reservation | undefined {
+		return this.#byKey.get(key)?.get(exponent);
+	}
+
+	get own(): Reservation[] {
+		return [...(this.#byKey.get(OWN)?.values() ?? [])];
+	}
+
+	/** The reservations of the exponent by other keys that this node respects. */
+	rivalsOf(now: number, exponent: number): Reservation[] {
+		return [...(this.#byExponent.get(exponent)?.values() ?? [])].filter((each) => each.key !== OWN && this.#isLive(now, each));
+	}
+
+	/** The blocks that this node must not choose, because another key has reserved an exponent in them. */
+	blocksOfOthers(now: number): Set<number> {
+		const { trust } = this.#dependencies.evidence;
+		const trusted: number[] = [];
+		const untrusted = new Set<number>();
+		for (const { key, exponent } of this.#live(now)) {
+			if (key === OWN) continue;
+			if (trust.isTrusted(key)) trusted.push(blockOf(exponent).start);
+			else if (untrusted.size < MAX_UNTRUSTED_BLOCKS) untrusted.add(blockOf(exponent).start);
+		}
+		return new Set([...trusted, ...untrusted]);
+	}
+
+	/** For display: all live reservations by ascending exponent, each with the last sign of its holder in Unix milliseconds. */
+	list(now: number): (Pick<Reservation, "key" | "exponent" | "done"> & { readonly lastSeenAt: number })[] {
+		const { journals, unixMs } = this.#dependencies;
+		return this.#live(now).map(({ key, exponent, done, writtenAt }) => {
+			// A journal that was loaded from the database has not been seen since the start.
+			const seenAt = key === OWN ? now : journals.table.get(key).lastSeenAt;
+			return { key, exponent, done, lastSeenAt: Math.max(writtenAt, seenAt === 0 ? 0 : unixMs(seenAt)) };
+		});
+	}
+
+	/** Frees the memory of reservations that have ended. */
+	onTick(now: number): void {
+		if (now < this.#pruneAt) return;
+		this.#pruneAt = now + PRUNE_INTERVAL_MS;
+		for (const reservations of this.#byKey.values())
+			for (const reservation of reservations.values())
+				if (this.#hasEnded(now, reservation)) this.#delete(reservation.key, reservation.exponent);
+		for (const exponent of this.#firstReservedAt.keys())
+			if (this.#dependencies.evidence.isResolved(exponent)) this.#firstReservedAt.delete(exponent);
+	}
+
+	forget(key: number): void {
+		for (const exponent of this.#byKey.get(key)?.keys() ?? []) this.#delete(key, exponent);
+	}
+
+	#live(now: number): Reservation[] {
+		const all = [...this.#byKey.values()].flatMap((reservations) => [...reservations.values()]);
+		return all.filter((reservation) => this.#isLive(now, reservation)).sort((a, b) => a.exponent - b.exponent);
+	}
+
+	#isLive(now: number, reservation: Reservation): boolean {
+		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
+		const { key, exponent, since } = reservation;
+		const tests = evidence.trust.isTrusted(key) ? TIMEOUT.trustedTests : TIMEOUT.untrustedTests;
+		const timesOutAt = (this.#firstReservedAt.get(exponent) ?? since) + TIMEOUT.ms + tests * 1_000 * secondsPerTest(exponent);
+		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);
+	}
+
+	#hasEnded(now: number, { key, exponent, writtenAt }: Reservation): boolean {
+		return this.#dependencies.unixMs(now) - writtenAt >= EXPIRES_AFTER_MS || !this.isReservable(key, exponent);
+	}
+
+	#add(reservation: Reservation): void {
+		const { key, exponent } = reservation;
+		const ofKey = this.#byKey.get(key) ?? new Map<number, Reservation>();
+		this.#byKey.set(key, ofKey.set(exponent, reservation));
+		this.#byExponent.set(exponent, (this.#byExponent.get(exponent) ?? new Map<number, Reservation>()).set(key, reservation));
+		this.#count++;
+		if (ofKey.size > MAX_PER_KEY) this.#delete(key, ofKey.keys().next().value!);
+	}
+
+	#delete(key: number, exponent: number): void {
+		const ofKey = this.#byKey.get(key);
+		if (ofKey?.delete(exponent) !== true) return;
+		const ofExponent = this.#byExponent.get(exponent)!;
+		ofExponent.delete(key);
+		this.#count--;
+		if (ofKey.size === 0) this.#byKey.delete(key);
+		if (ofExponent.size === 0) this.#byExponent.delete(exponent);
+	}
+}

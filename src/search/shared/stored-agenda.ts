@@ -1,0 +1,50 @@
+// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read these.
+import type { ResidueRecord } from "../record.ts";
+
+export interface StoredAgenda {
+	readonly tests: readonly BegunTest[];
+	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
+	readonly lostShare: number;
+	readonly checks: readonly QueuedCheck[];
+	readonly disputes: readonly Dispute[];
+	readonly mistakes: readonly Mistake[];
+}
+
+/** Why a result of another key is tested again; checks.ts explains each. */
+export type CheckReason = "prime" | "dispute" | "untrusted" | "double-check";
+
+export interface QueuedCheck {
+	readonly exponent: number;
+	readonly reason: CheckReason;
+}
+
+export interface Test {
+	readonly exponent: number;
+	/** own-block: the exponent is part of this node's own work. confirmation: the second run of its own prime. */
+	readonly reason: "own-block" | "confirmation" | CheckReason;
+	/** Set if the residue must be comparable with an earlier one. */
+	readonly kind?: ResidueRecord["kind"] | undefined;
+}
+
+export interface BegunTest extends Test {
+	/** The completed share, from 0 to 1. */
+	readonly done: number;
+	/** Set if the test was left to another key. It continues if that key's reservation ends without a result. */
+	readonly isLeft?: boolean | undefined;
+	/** Set once this node has answered another key's reservation with its own progress. */
+	readonly hasAnswered?: boolean | undefined;
+}
+
+export interface Dispute {
+	readonly exponent: number;
+	/** untrusted: the key of the new result is not trusted, or none of its opponents is. The other kinds say how many trusted keys are involved. */
+	readonly kind: "untrusted" | "two-trusted" | "many-trusted";
+	readonly since: number;
+}
+
+export interface Mistake {
+	/** The key that was retired for it. */
+	readonly key: string;
+	/** When it was found: Unix milliseconds. */
+	readonly at: number;
+}

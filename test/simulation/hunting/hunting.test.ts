@@ -1,0 +1,243 @@
+// Tests of months on machines that come and go: a short form of the scenarios, and the situations
+// that they are made of, one by one.
+import { describe, expect, it } from "vitest";
+import { DAY_MS } from "../../../src/search/limits.ts";
+import { reservationToWire } from "../../../src/search/notices.ts";
+import type { TestOutcome } from "../../../src/search/shared/events.ts";
+import { isLong } from "../../long.ts";
+import { prpResidueOf } from "../residues.ts";
+import type { Machine, MachineOptions } from "./machine.ts";
+import { HOUR_MS, runScenario, SCENARIOS, Volunteers } from "./volunteers.ts";
+
+const MINUTE_MS = 60_000;
+/** Proofs have 6 MB here, which keeps the tests short. */
+const FROM = 5_000_000;
+const WIDE: MachineOptions = { from: FROM, to: 6_000_000, workers: 1, testMs: 10 * DAY_MS };
+/** A range with one exponent that needs a test. */
+const ONLY = 5_000_077;
+const SINGLE = { ...WIDE, from: ONLY, to: ONLY };
+
+const runningOn = (machine: Machine): number[] => [...machine.running.keys()].sort((a, b) => a - b);
+
+function start(world: Volunteers, options: MachineOptions, isOffline = false): Machine {
+	const machine = world.add(options);
+	machine.isOffline = isOffline;
+	machine.start();
+	return machine;
+}
+
+function restart(world: Volunteers, machine: Machine, afterMs: number, options: Partial<MachineOptions> = {}): void {
+	machine.stop();
+	world.run(afterMs);
+	machine.start(options);
+	world.run(MINUTE_MS);
+}
+
+function eventsOf(machine: Machine): string[] {
+	const events: string[] = [];
+	machine.onEvent = ({ event }) => void events.push(event);
+	return events;
+}
+
+/** Has a machine that runs no tests reserve the exponents. */
+function reserveFalsely(world: Volunteers, liar: Machine, exponents: readonly number[], done: number): void {
+	for (const exponent of exponents) liar.search.journals.writer.add(world.clock.now, reservationToWire(exponent, done));
+	liar.feed({ type: "storage", works: true });
+}
+
+describe("volunteers", () => {
+	const size = { seed: 1, days: 28, nodes: 5, workers: 3, testDays: 2, from: FROM };
+	const names = isLong ? Object.keys(SCENARIOS) : ["mixed"];
+	it.each(names.flatMap((name) => [6_000_000, FROM + 700].map((to) => ({ name, to }))))(
+		"waste no work: $name, up to $to",
+		({ name, to }) => {
+			const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
+			expect(results).toBeGreaterThan(20);
+			expect(useful + quit).toBeGreaterThan(0.97);
+			expect(proofsChecked).toBeGreaterThan(0.95);
+		},
+	);
+});
+
+describe("a begun test", () => {
+	it.each<[string, (world: Volunteers, machine: Machine) => void]>([
+		["a holiday", (world, machine) => restart(world, machine, 90 * DAY_MS)],
+		["a crash", (world, machine) => (machine.crash(), restart(world, machine, DAY_MS))],
+		["Sleep", (world, machine) => (machine.feed({ type: "stop-search" }), world.run(DAY_MS), machine.feed({ type: "search" }))],
+		["a run without workers", (world, machine) => [0, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers }))],
+		["a run with fewer workers", (world, machine) => [1, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers }))],
+		["a run in another range", (world, machine) => [5_900_000, FROM].forEach((from) => restart(world, machine, DAY_MS, { from }))],
+	])("continues after %s", (_, interrupt) => {
+		const world = new Volunteers(1);
+		const machine = start(world, { ...WIDE, workers: 3 });
+		world.run(HOUR_MS);
+		const begun = runningOn(machine);
+		interrupt(world, machine);
+		expect([begun.length, runningOn(machine)]).toEqual([3, begun]);
+	});
+
+	it("continues if it is a double check, and so does one that is still waiting", () => {
+		const world = new Volunteers(1);
+		const options = { ...WIDE, power: 0, doubleCheck: 1 };
+		const [prover, checker] = [
+			start(world, { ...options, workers: 2, testMs: DAY_MS }),
+			start(world, { ...options, testMs: 1.2 * DAY_MS }),
+		];
+		world.run(HOUR_MS);
+		const { evidence, journals } = checker.search;
+		evidence.trustUnchecked([journals.table.find(prover.key)!.number]);
+		world.run(0.3 * DAY_MS + DAY_MS);
+		prover.stop();
+		const results = prover.tested.map(({ exponent }) => exponent);
+		const begun = runningOn(checker);
+		expect(results).toContain(begun[0]);
+		restart(world, checker, DAY_MS);
+		expect(runningOn(checker)).toEqual(begun);
+		world.run(2.5 * DAY_MS);
+		expect(
+			checker.tested
+				.slice(1)
+				.map(({ exponent }) => exponent)
+				.toSorted((a, b) => a - b),
+		).toEqual(results.toSorted((a, b) => a - b));
+	});
+});
+
+describe("a reservation", () => {
+	it("keeps others away while its holder is off, for 60 days", () => {
+		const world = new Volunteers(1);
+		const [holder, server] = [start(world, SINGLE), start(world, { ...SINGLE, workers: 0 })];
+		world.run(HOUR_MS / 2);
+		holder.stop();
+		world.run(DAY_MS);
+		restart(world, server, DAY_MS);
+		const newcomer = start(world, SINGLE);
+		world.run(57 * DAY_MS);
+		expect(newcomer.workOn(ONLY)).toBeLessThan(MINUTE_MS);
+		expect(server.search.scheduler.reservations.list(world.clock.now).map(({ exponent }) => exponent)).toEqual([ONLY]);
+		world.run(2 * DAY_MS);
+		expect(runningOn(newcomer)).toEqual([ONLY]);
+	});
+
+	it.each([1, 2, 3])("goes to the node that has done more, though it began later and has just restarted; seed %i", (seed) => {
+		const world = new Volunteers(seed);
+		const earlier = start(world, SINGLE, true);
+		world.run(3 * HOUR_MS);
+		earlier.stop();
+		const later = start(world, SINGLE, true);
+		world.run(3.5 * HOUR_MS);
+		earlier.isOffline = later.isOffline = false;
+		restart(world, later, HOUR_MS);
+		earlier.start();
+		world.run(HOUR_MS);
+		expect([runningOn(earlier), runningOn(later)]).toEqual([[], [ONLY]]);
+	});
+
+	it("that is false delays a range only for a while, however often it is repeated", () => {
+		const world = new Volunteers(1);
+		const options = { ...SINGLE, testMs: HOUR_MS };
+		const liar = start(world, { ...options, workers: 0 });
+		reserveFalsely(world, liar, [ONLY], 0.5);
+		world.run(MINUTE_MS);
+		const honest = start(world, options);
+		for (let hour = 0; hour < 11; hour++) {
+			reserveFalsely(world, liar, [ONLY], 0.9);
+			world.run(HOUR_MS);
+		}
+		expect(honest.search.isFinished).toBe(true);
+	});
+
+	it("that claims to be further with whatever a node begins does not stop that node, even if it restarts daily", () => {
+		const world = new Volunteers(1);
+		const options = { ...WIDE, testMs: 4 * DAY_MS };
+		const [liar, honest] = [start(world, { ...options, workers: 0 }), start(world, options)];
+		for (let day = 0; day < 8; day++) {
+			world.run(23 * HOUR_MS);
+			reserveFalsely(world, liar, runningOn(honest), 0.99);
+			world.run(MINUTE_MS);
+			restart(world, honest, MINUTE_MS);
+		}
+		expect(honest.tested).toHaveLength(1);
+	});
+});
+
+describe("a proof", () => {
+	it("is checked although its prover leaves during the download, and the checker restarts", () => {
+		const world = new Volunteers(1);
+		const prover = start(world, SINGLE);
+		world.run(MINUTE_MS);
+		const checker = start(world, SINGLE);
+		while (checker.receivedPieces < 100) world.clock.step();
+		prover.crash();
+		world.run(HOUR_MS);
+		restart(world, checker, DAY_MS);
+		world.run(3 * DAY_MS);
+		prover.start();
+		world.run(HOUR_MS);
+		expect(checker.checked.map(({ exponent }) => exponent)).toEqual([ONLY]);
+	});
+
+	it("is checked once among nodes that trust nobody yet, and by another node if the first is switched off", () => {
+		const world = new Volunteers(1);
+		start(world, SINGLE);
+		world.run(MINUTE_MS);
+		const others = Array.from({ length: 5 }, () => start(world, SINGLE));
+		while (others.every(({ receivedPieces }) => receivedPieces < 200)) world.clock.step();
+		world.run(10 * MINUTE_MS);
+		others.find(({ receivedPieces }) => receivedPieces >= 200)!.crash();
+		world.run(DAY_MS);
+		expect(others.flatMap(({ checked }) => checked)).toHaveLength(1);
+	});
+
+	it("of a prime is published after the first run, and the second run follows, also after a restart", () => {
+		const world = new Volunteers(1);
+		const [finder, listener] = [start(world, SINGLE), start(world, { ...SINGLE, workers: 0 })];
+		const events = eventsOf(finder);
+		const prime = { kind: "PRP", res64: "0000000000000001", shift: 1 } as const;
+		finder.outcomeOf = () => (finder.tested.length === 1 ? { ...prime, isUnconfirmed: true } : prime);
+		world.run(WIDE.testMs + HOUR_MS);
+		expect(listener.search.evidence.knowledge.state(ONLY)).toBe("prime");
+		expect([events.includes("prime-proved"), finder.search.isDone]).toEqual([true, false]);
+		restart(world, finder, 40 * DAY_MS);
+		world.run(WIDE.testMs);
+		expect([events.at(-1), finder.tested.length, finder.search.isDone]).toEqual(["second-run-agrees", 2, true]);
+	});
+});
+
+describe("a node that has computed a wrong residue", () => {
+	const wrong = (count: number): TestOutcome => ({ kind: "PRP", res64: String(count).padStart(16, "A"), shift: 1 });
+
+	it("says so, and publishes the right one under a new key", () => {
+		const world = new Volunteers(1);
+		const options = { ...SINGLE, testMs: 5_000, power: 0 };
+		const faulty = start(world, options);
+		const events = eventsOf(faulty);
+		const oldKey = faulty.key;
+		faulty.outcomeOf = () => (faulty.tested.length === 1 ? wrong(1) : undefined);
+		world.run(MINUTE_MS);
+		const other = start(world, options);
+		world.run(HOUR_MS);
+		expect([events.includes("own-mistake"), faulty.search.needsNewKey, faulty.tested.length]).toEqual([true, true, 2]);
+		restart(world, faulty, 1_000);
+		world.run(HOUR_MS);
+		expect([faulty.key === oldKey, faulty.tested.length, faulty.search.isDone, other.search.isDone]).toEqual([false, 2, true, true]);
+		const { evidence, journals } = other.search;
+		const published = evidence.knowledge.records(ONLY).filter(({ key }) => key === journals.table.find(faulty.key)?.number);
+		expect(published.map(({ res64 }) => res64)).toEqual([prpResidueOf(ONLY)]);
+	});
+
+	it("stops searching after the third time", () => {
+		const world = new Volunteers(1);
+		const options = { ...WIDE, testMs: 20_000, power: 0 };
+		const [faulty] = [start(world, options), start(world, options)];
+		const events = eventsOf(faulty);
+		faulty.outcomeOf = () => wrong(faulty.tested.length);
+		for (let round = 0; round < 60 && !events.includes("search-abandoned"); round++) {
+			world.run(MINUTE_MS);
+			if (faulty.search.needsNewKey) restart(world, faulty, 1_000);
+		}
+		expect(events.filter((name) => name === "own-mistake")).toHaveLength(3);
+		faulty.feed({ type: "search" });
+		expect([runningOn(faulty), faulty.search.needsNewKey]).toEqual([[], false]);
+	});
+});

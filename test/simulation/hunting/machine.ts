@@ -1,0 +1,282 @@
+// A volunteer's machine in virtual time, for searches that take months. It runs the real shared
+// search at full scale: real exponents, leases of an hour, and proofs of 200 MB in their real
+// pieces, under the real rate limit. Two things make a year of that affordable:
+// - There is no protocol layer, and so no pings. A link exists while both machines are on.
+// - A timer is exact after any news, and then ever later: by the time since the news, at most 29 minutes.
+import { TokenBucket } from "../../../src/common/token-bucket.ts";
+import { restoreCore, whyRetired } from "../../../src/daemon/restore.ts";
+import type { Input } from "../../../src/node/events.ts";
+import { PIECE_RATE } from "../../../src/protocol/limits.ts";
+import { DOUBLE_CHECK_SHARE, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
+import { base64Length, type Proof, type SharedPayload } from "../../../src/search/payloads.ts";
+import type { SharedEventOutput, SharedInput, SharedOutput, SharedSearchOptions, TestOutcome } from "../../../src/search/shared/events.ts";
+import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+import { type Clock, Timer } from "../../../src/simulation/clock.ts";
+import type { SeededRandom } from "../../../src/simulation/random.ts";
+import { prpResidueOf } from "../residues.ts";
+import { hashOf, keyOf, signature, type SignatureCache, SimulatedCrypto } from "../simulated-crypto.ts";
+import { SimulatedDatabase } from "../simulated-database.ts";
+
+export interface World {
+	readonly clock: Clock;
+	readonly random: SeededRandom;
+	readonly signatureCache: SignatureCache;
+	readonly machines: readonly Machine[];
+}
+
+export interface MachineOptions extends Pick<SharedSearchOptions, "from" | "to" | "workers"> {
+	/** The processor time of a test. */
+	readonly testMs: number;
+	readonly doubleCheck?: number;
+	/** The power of its proofs; 0 for none. Default: 9. */
+	readonly power?: number;
+}
+
+interface Link {
+	readonly peer: Machine;
+	readonly pieces: TokenBucket;
+}
+
+const LATENCY_MS = 5;
+/** A node chooses its first exponents before it has any link, as after a lookup in the DHT. */
+const LINK_AFTER_MS = 5_000;
+const MAX_TIMER_DELAY_MS = 29 * 60_000;
+const STOP_MS = 50;
+const PIECE = "x".repeat(base64Length(PROOF_PIECE_BYTES));
+
+export class Machine {
+	readonly #world: World;
+	readonly #id: number;
+	readonly #database: SimulatedDatabase;
+	readonly #timer: Timer;
+	options: MachineOptions;
+	key: string;
+	search!: SharedSearch;
+	#crypto!: SimulatedCrypto;
+	isOn = false;
+	/** While this is set, it gets no new links. */
+	isOffline = false;
+	/** How long it has been suspended. Its clock stands still meanwhile. */
+	clockLagMs = 0;
+	#starts = 0;
+	#newsAt = 0;
+	#timerFiredAt = 0;
+	/** By the peer's id, which is also the number of the link. */
+	readonly #links = new Map<number, Link>();
+	/** The size of each proof file on its disk, by hash. */
+	readonly proofs = new Map<string, number>();
+	/** The processor time in the save of each unfinished test. */
+	readonly #saves = new Map<number, number>();
+	/** The tests that are running, and when each was started or continued. */
+	readonly running = new Map<number, { readonly since: number }>();
+	/** All processor time that it has spent on each exponent, up to the latest interruption. */
+	readonly work = new Map<number, number>();
+	/** The exponents of the tests that it has finished, and of the proofs that it has checked, each with the time. */
+	readonly tested: { readonly exponent: number; readonly at: number }[] = [];
+	readonly checked: { readonly exponent: number; readonly at: number }[] = [];
+	receivedPieces = 0;
+	/** Replaces the outcome of a test, unless it returns undefined. */
+	outcomeOf: (exponent: number) => TestOutcome | undefined = () => undefined;
+	onEvent: (output: SharedEventOutput) => void = () => {};
+
+	constructor(world: World, options: MachineOptions) {
+		this.#world = world;
+		this.#id = world.machines.length + 1;
+		this.options = options;
+		this.key = keyOf(`machine ${this.#id}`);
+		this.#database = new SimulatedDatabase(world.clock, () => this.key);
+		this.#timer = new Timer(world.clock);
+	}
+
+	/** The options stay in force for later starts. Like a daemon, it replaces a key that it has retired. */
+	start(options: Partial<MachineOptions> = {}): void {
+		if (this.isOn) return;
+		const { clock, random, signatureCache } = this.#world;
+		this.options = { ...this.options, ...options };
+		this.isOn = true;
+		const start = ++this.#starts;
+		const answer = (input: Input): void => void (this.#starts === start && this.feed(input as SharedInput));
+		const stored = this.#database.state;
+		this.#database.open(answer);
+		if (whyRetired(stored, this.key) !== null) this.key = keyOf(`machine ${this.#id}, start ${start}`);
+		const { from, to, workers, testMs, doubleCheck = DOUBLE_CHECK_SHARE } = this.options;
+		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache });
+		this.search = new SharedSearch(
+			{ key: this.key, from, to, workers, testsAtOnce: workers, doubleCheck },
+			{
+				random: random.next,
+				sign: (text) => signature(this.key, text),
+				hash: hashOf,
+				secondsPerTest: () => testMs / 1_000,
+				shareDone: (exponent) => (this.running.has(exponent) ? this.#progressMs(exponent) / testMs : 0),
+				isFactor: () => false,
+				clockLagMs: () => this.clockLagMs,
+			},
+		);
+		this.#newsAt = this.#timerFiredAt = clock.now;
+		this.feed({ type: "start", restored: restoreCore(stored, this.key).search! });
+		for (const records of this.#database.records()) this.feed({ type: "restored-records", records });
+		this.feed({ type: "loaded" });
+		this.feed({ type: "search" });
+		this.#later(LINK_AFTER_MS, () => this.connect());
+	}
+
+	/** Stops in an orderly way, which takes a moment. */
+	stop(): void {
+		this.feed({ type: "stop" });
+		this.#later(STOP_MS, () => this.#switchOff(false));
+	}
+
+	crash(): void {
+		this.#switchOff(true);
+	}
+
+	/** Links it with all machines that are on and online. */
+	connect(): void {
+		const { clock, machines } = this.#world;
+		for (const peer of machines) {
+			if (peer === this || !peer.isOn || peer.isOffline || this.isOffline || this.#links.has(peer.#id)) continue;
+			const ends = [[this, peer] as const, [peer, this] as const];
+			for (const [one, other] of ends) one.#links.set(other.#id, { peer: other, pieces: new TokenBucket(clock.now, PIECE_RATE) });
+			for (const [one, other] of ends) one.feed({ type: "linked", partner: { link: other.#id, peer: other.#id } });
+		}
+	}
+
+	/** The processor time that it has spent on the exponent until now. */
+	workOn(exponent: number): number {
+		const { now } = this.#world.clock;
+		return (this.work.get(exponent) ?? 0) + now - (this.running.get(exponent)?.since ?? now);
+	}
+
+	feed(input: SharedInput): void {
+		if (!this.isOn) return;
+		const { now } = this.#world.clock;
+		if (input.type === "timer") this.#timerFiredAt = now;
+		else if (this.#isNews(input)) this.#newsAt = now;
+		for (const output of this.search.handle(now - this.clockLagMs, input)) this.#perform(output);
+		const earliest = this.#timerFiredAt + Math.min(MAX_TIMER_DELAY_MS, this.#timerFiredAt - this.#newsAt);
+		this.#timer.set(Math.max(this.search.timerAt() + this.clockLagMs + 0.001, earliest), () => this.feed({ type: "timer" }));
+	}
+
+	#isNews(input: SharedInput): boolean {
+		if (input.type !== "shared-message") return input.type !== "leases-verified";
+		const { message } = input;
+		if (message.msg_type !== "HAVE") return message.msg_type !== "LEASE";
+		return message.data.heads.some(([key, seq]) => seq > (this.search.journals.table.find(key)?.seq ?? 0));
+	}
+
+	#later(ms: number, callback: () => void): void {
+		const start = this.#starts;
+		this.#world.clock.after(ms, () => this.isOn && this.#starts === start && callback());
+	}
+
+	#switchOff(isCrash: boolean): void {
+		if (!this.isOn) return;
+		this.isOn = false;
+		this.#timer.cancel();
+		for (const exponent of this.running.keys()) this.#interrupt(exponent);
+		if (isCrash) this.#database.crash({ isPowerCut: true });
+		else this.#database.close();
+		for (const { peer } of this.#links.values()) {
+			peer.#links.delete(this.#id);
+			peer.feed({ type: "unlinked", link: this.#id });
+		}
+		this.#links.clear();
+	}
+
+	#perform(output: SharedOutput): void {
+		switch (output.type) {
+			case "store":
+				if (output.isDurable) this.#newsAt = this.#world.clock.now;
+				return this.#database.write(output.change, output.isDurable, () => {});
+			case "read-batches":
+				return this.#database.readBatches(output.id, output.wants);
+			case "verify-batches":
+				return this.#crypto.verifyBatches(output.id, output.batches);
+			case "verify-leases":
+				return this.#crypto.verifyLeases(output.id, output.leases);
+			case "send":
+				for (const { link } of output.to) this.#send(link, output.payload);
+				return;
+			case "await-drain":
+				return this.#later(0, () => this.feed({ type: "drained", link: output.link }));
+			case "test":
+				return this.#test(output.exponent);
+			case "cancel":
+				return this.#interrupt(output.exponent);
+			case "read-piece": {
+				const length = Math.max(0, Math.min(PROOF_PIECE_BYTES, (this.proofs.get(output.hash) ?? 0) - output.at));
+				return this.#later(0, () => this.feed({ type: "piece-read", id: output.id, bytes: PIECE.slice(0, base64Length(length)) }));
+			}
+			case "store-piece":
+				this.receivedPieces++;
+				return;
+			case "check-proof":
+				return this.#checkProof(output.exponent);
+			case "event":
+				return this.onEvent(output);
+			default:
+		}
+	}
+
+	#send(linkNumber: number, message: SharedPayload): void {
+		const { clock } = this.#world;
+		const peer = this.#links.get(linkNumber)?.peer;
+		const link = peer && peer.#links.get(this.#id);
+		if (peer === undefined || link === undefined || (message.msg_type === "LEASE" && peer.#knowsAll(message.data))) return;
+		clock.after(LATENCY_MS, () => {
+			if (peer.#links.get(this.#id) !== link || (message.msg_type === "PIECE" && !link.pieces.take(clock.now))) return;
+			peer.feed({ type: "shared-message", from: { link: this.#id, peer: this.#id }, message });
+		});
+	}
+
+	/** Most messages are leases that the receiver would ignore. */
+	#knowsAll(leases: readonly { readonly key: string; readonly number: number }[]): boolean {
+		const { journals, scheduler } = this.search;
+		const latestOf = (key: string): number => scheduler.leases.latestOf(journals.table.find(key)?.number ?? -1)?.number ?? -1;
+		return leases.every(({ key, number }) => key === this.key || number <= latestOf(key));
+	}
+
+	// The engine
+
+	#progressMs(exponent: number): number {
+		return (this.#saves.get(exponent) ?? 0) + this.workOn(exponent) - (this.work.get(exponent) ?? 0);
+	}
+
+	#test(exponent: number): void {
+		const { clock } = this.#world;
+		const test = { since: clock.now };
+		this.running.set(exponent, test);
+		this.#later(this.options.testMs - this.#progressMs(exponent), () => {
+			if (this.running.get(exponent) !== test) return;
+			this.#interrupt(exponent);
+			this.#saves.delete(exponent);
+			this.tested.push({ exponent, at: clock.now });
+			const outcome = this.outcomeOf(exponent) ?? { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id };
+			const proof = outcome.kind === "PRP" && this.options.power !== 0 ? { proof: this.#keepProof(exponent) } : {};
+			this.feed({ type: "tested", exponent, outcome: { ...outcome, ...proof } });
+		});
+	}
+
+	#interrupt(exponent: number): void {
+		this.#saves.set(exponent, this.#progressMs(exponent));
+		this.work.set(exponent, this.workOn(exponent));
+		this.running.delete(exponent);
+	}
+
+	#keepProof(exponent: number): Proof {
+		const { power = 9 } = this.options;
+		const proof = { power, bytes: (power + 1) * Math.ceil(exponent / 8) + 60, hash: hashOf(`proof ${exponent}`) };
+		this.proofs.set(proof.hash, proof.bytes);
+		return proof;
+	}
+
+	#checkProof(exponent: number): void {
+		const { testMs, power = 9 } = this.options;
+		this.#later(testMs / 2 ** power, () => {
+			this.checked.push({ exponent, at: this.#world.clock.now });
+			this.#keepProof(exponent);
+			this.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
+		});
+	}
+}
