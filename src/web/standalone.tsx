@@ -5,7 +5,7 @@ import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { formatInt, plural } from "./common/format.ts";
 import { throttle } from "./common/ui.tsx";
-import { currentDrafts } from "./exercise/drafts.ts";
+import { drafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
 import { isUnedited } from "./exercise/functions.ts";
 import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
@@ -32,7 +32,7 @@ const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
 /** A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice. */
 const HOPS_OF_TTL_2 = 3;
 
-/** null while the exercise is shown. */
+/** null while the exercise or its challenge is shown. */
 let cluster: SimulatedCluster | null = null;
 
 /** Starts the network that the URL describes. Invalid settings are replaced by their defaults. */
@@ -69,8 +69,7 @@ function fragmentOf(settings: ClusterSettings): string {
 }
 
 function hasEditedFunction(): boolean {
-	const drafts = currentDrafts();
-	return !isUnedited(drafts[drafts.language], drafts.language);
+	return !isUnedited(drafts.code("exercise"), drafts.language);
 }
 
 function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) {
@@ -110,8 +109,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 				)}
 				{error !== "" && (
 					<p class="bad" role="alert">
-						{`Your function: ${error}. `}
-						<a href="#exercise">Edit it</a>
+						{error} {settings.usesVisitorsFunction && <a href="#exercise">Edit your function</a>}
 					</p>
 				)}
 			</Gossip>
@@ -135,7 +133,8 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 }
 
 const draw = throttle(() => {
-	const page = cluster === null ? <Exercise /> : <App settings={cluster.settings} error={cluster.error} />;
+	const task = location.hash === "#challenge" ? "challenge" : "exercise";
+	const page = cluster === null ? <Exercise task={task} /> : <App settings={cluster.settings} error={cluster.error} />;
 	render(page, document.getElementById("app")!);
 });
 network.onChange = draw;
@@ -146,7 +145,7 @@ network.post = (path) => {
 	return response;
 };
 function followUrl(): void {
-	if (location.hash === "#exercise") {
+	if (location.hash === "#exercise" || location.hash === "#challenge") {
 		cluster?.close();
 		cluster = null;
 		draw();

@@ -50,7 +50,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		// Ben's browser stores nothing.
 		await ben.page.addInitScript("Object.defineProperty(self, 'localStorage', { get() { throw new Error('not allowed'); } })");
 		await ben.page.goto(`http://127.0.0.1:${visitors}/?name=Ben`);
-		await until("the class knows which rule Anna's function breaks", async () => (await student("Anna"))?.next.includes("PING"));
+		await until("the class knows which rule Anna's function breaks", async () => (await student("Anna"))?.next.includes("alive"));
 		expect(await student("Anna")).toMatchObject({ level: 0, condition: "judged" });
 
 		const carl = await open("Carl");

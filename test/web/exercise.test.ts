@@ -34,6 +34,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		const boxes = await Promise.all((await rules().all()).map((box) => box.isChecked()));
 		return boxes.filter(Boolean).length;
 	};
+	const panel = () => page.getByRole("region", { name: "Feedback" });
 	const write = async (code: string) => {
 		await editor().fill(code);
 		return countPassedRules();
@@ -59,12 +60,19 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		expect(statSync(file).size).toBeLessThan(115_000);
 	});
 
-	test("begins with nodes that forget each other, and each rule shows the messages that break it", async () => {
+	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect([await countPassedRules(), await rules().count()]).toEqual([0, 9]);
 		expect(await page.getByText("// in line 6").count()).toBe(1);
-		await page.getByText("no PONG within").click();
-		expect(await page.getByText("A \u2192 you").filter({ visible: true }).count()).toBe(1);
+		expect(await panel().innerText()).toContain("Cole gets a PING from Robinson");
+		expect(await page.locator(".rules .fails").count()).toBe(1);
+	});
+
+	test("a click on a node shows its peers, its largest prime and its messages", async () => {
+		await page.getByRole("button", { name: "Look inside Riesel" }).click();
+		const inside = page.getByRole("region", { name: "Inside Riesel" });
+		expect(await inside.innerText()).toMatch(/Largest prime[^]*Peers[^]*sent PING to Robinson/);
+		await inside.getByRole("button", { name: "Close" }).click();
 	});
 
 	test("a stored draft that differs from the starter code only in its comments still gets the hint", async () => {
@@ -78,9 +86,9 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await returning.context().close();
 	});
 
-	test("following the hint in the headline satisfies the first rule", async () => {
+	test("following the hint satisfies the first rule", async () => {
 		const code = await editor().inputValue();
-		expect(await write(code.replace("// actions", "actions"))).toBe(1);
+		expect(await write(code.replace("//actions", "actions"))).toBe(1);
 		await page.getByRole("heading", { name: "stay in touch" }).waitFor();
 	});
 
@@ -97,22 +105,37 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await page.evaluate('location.hash = "exercise"');
 	});
 
+	test("hard mode follows, and then the challenge, which has a draft of its own", async () => {
+		await page.getByRole("button", { name: "Start hard mode" }).click();
+		await panel().getByText("Each peer gets a PING").waitFor();
+		await page.getByLabel("Examples").selectOption("hard");
+		await page.getByRole("button", { name: "Go on to the challenge" }).click();
+		await panel().getByText("90 of 100 nodes").waitFor();
+		await write((await editor().inputValue()).replace("state, state.peers, find", "state, randomPeers(state, 4), find"));
+		expect(await panel().innerText()).toContain("random fan-out");
+		await page.getByRole("link", { name: "Exercise" }).click();
+		await expect.poll(() => editor().inputValue()).toContain("evict_stale_peers");
+	});
+
 	test("names the message for which a function does not return, and runs the next function", async () => {
 		expect(await write(SOLUTION.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'))).toBe(0);
 		expect(await page.getByText("never ends when it gets a PRIME").count()).toBe(1);
 		expect(await write(SOLUTION)).toBe(9);
 	});
 
-	test("names that message even if the worker sent its last heartbeat for the same call", async () => {
-		// The first call is slow, so a heartbeat is due when the worker next reads the clock, at call 32.
-		await write(`let calls = 0;
-			export function respond() {
-				const start = Date.now();
-				calls++;
-				while (calls === 32 || (calls === 1 && Date.now() - start < 150));
-				return [];
-			}`);
-		expect(await page.locator("#code-error").innerText()).toContain("never ends when it gets a");
+	test("a function that is slow once is not called an endless loop", async () => {
+		// The first run falls silent, as on a busy device. By the time of the second, the pause is over.
+		const pause = `while (Date.now() < ${Date.now()} + 4000);`;
+		expect(await write(pause + SOLUTION)).toBe(9);
+	});
+
+	test("a failure of the worker is not blamed on the student, and the page can try again", async () => {
+		await write(`${SOLUTION}// again`);
+		await page.workers()[0]!.evaluate('addEventListener("message", () => { throw new Error("out of order"); })');
+		await write(SOLUTION);
+		expect(await page.locator("#code-error").innerText()).toMatch(/your code is not the cause.*out of order/);
+		await page.getByRole("button", { name: "Try again" }).click();
+		await page.getByRole("heading", { name: "network of 12" }).waitFor();
 	});
 
 	test("is busy from an edit until the verdict for that edit, even if an earlier run ends in between", async () => {
@@ -143,9 +166,9 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		[
 			"an error that the function throws",
 			SOLUTION.replace("state.peers", "state.neighbours"),
-			/^Line 16: Cannot read properties of undefined .*on a PRIME/,
+			/^Line 16: TypeError: Cannot read properties of undefined .*on a PRIME/,
 		],
-		["a file without a function", "const a = 1;", /there is no function/],
+		["a file without a function", "const a = 1;", /no function/],
 	])("%s is reported, with its line if it has one", async (_, code, expected) => {
 		expect(await write(code)).toBeLessThan(9);
 		expect(await page.locator("#code-error").innerText()).toMatch(expected);
@@ -222,13 +245,17 @@ if __name__ == "__main__":
 		});
 	});
 
-	test("keeps the code when the page is reloaded, and the browser can undo what a button did", async () => {
+	test("an example leaves the draft alone, and the browser can undo what a button did", async () => {
 		await write(SOLUTION);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
 		expect(await countPassedRules()).toBe(8);
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
 		expect(await editor().inputValue()).toBe(SOLUTION);
+		await page.getByLabel("Examples").selectOption("start");
+		await page.getByRole("button", { name: "Back to my code" }).click();
+		await expect.poll(() => editor().inputValue()).toBe(SOLUTION);
+		await page.getByLabel("Examples").selectOption("start");
 		await page.reload();
 		expect(await editor().inputValue()).toBe(SOLUTION);
 	});
@@ -240,24 +267,24 @@ if __name__ == "__main__":
 		expect(await editor().inputValue()).toBe("// abcdefghijklmnop");
 	});
 
-	test("Ctrl+/ comments a line out and in again, and keeps its indentation", async () => {
-		await write("    //const a = 1;");
-		await editor().press("Control+/");
-		expect(await editor().inputValue()).toBe("    const a = 1;");
-		await editor().press("Control+/");
-		expect(await editor().inputValue()).toBe("    // const a = 1;");
-		await editor().press("Control+/");
-		expect(await editor().inputValue()).toBe("    const a = 1;");
+	test("Tab indents and Ctrl+/ comments out; after Escape, Tab leaves the editor", async () => {
+		await write("a;\nb;");
+		for (const key of ["Control+A", "Tab", "Control+/", "Escape", "Tab"]) await page.keyboard.press(key);
+		expect(await editor().inputValue()).toBe("\t// a;\n\t// b;");
+		expect(await page.evaluate("document.activeElement.tagName")).not.toBe("TEXTAREA");
 	});
 
 	test.each([
-		["on a phone", { viewport: { width: 390, height: 844 } }],
+		["on a phone", { viewport: { width: 390, height: 664 } }],
 		["in dark mode", { colorScheme: "dark" }],
-	] as const)("%s it has no serious accessibility violation, and nothing is cut off", async (_, options) => {
+	] as const)("%s it has no serious accessibility violation, nothing is cut off, and the panel stays in view", async (_, options) => {
 		page = await open(options);
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect(await accessibilityViolations(page)).toEqual([]);
 		expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
+		await page.getByRole("button", { name: "Write them myself" }).scrollIntoViewIfNeeded();
+		const { y, height } = (await panel().boundingBox())!;
+		expect([y >= 0, y + height <= page.viewportSize()!.height]).toEqual([true, true]);
 	});
 
 	test("a network that the visitor left while Python was loading does not start", async () => {

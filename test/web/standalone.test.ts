@@ -124,9 +124,12 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		await heading("4 of 12");
 		expect(await caption()).toContain("no node passed it on");
 		await tryFunction((solved) => solved.replace("to: others", "to: nobody"));
-		await page.getByRole("alert").filter({ hasText: "nobody is not defined (on a PRIME" }).waitFor();
+		await page
+			.getByRole("alert")
+			.filter({ hasText: /gets a PRIME.*nobody is not defined/ })
+			.waitFor();
 		await tryFunction((solved) => solved.replace("const actions", "while (true);\n\tconst actions"));
-		await page.getByRole("alert").filter({ hasText: "it does not return" }).waitFor();
+		await page.getByRole("alert").filter({ hasText: "your function does not return" }).waitFor();
 		expect(problems).toEqual([]);
 	});
 });

@@ -1,5 +1,5 @@
 // What the judge's test scenarios (trial.ts) need from their environment: a clock, connections, and a way to start the node under test.
-// this-machine.ts implements this with real time, TCP and processes; simulated.ts implements it in virtual time.
+// this-machine.ts implements this with real time, TCP and processes; test/lab/judge/simulated.ts implements it in virtual time.
 
 export interface TrialDependencies {
 	/** Milliseconds since an arbitrary moment. */

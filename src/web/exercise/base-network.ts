@@ -5,29 +5,33 @@ import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
-import { runCustomRespond } from "../../protocol/custom-respond.ts";
-import type { Respond } from "../../protocol/respond.ts";
+import { isReplaced, runCustomRespond, runCustomRoutine } from "../../protocol/custom-respond.ts";
 import { candidatesAbove, isKnownMersenne } from "../../search/exponents.ts";
 import { Clock, Timer } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";
-import { DURATION_MS, FIRST_ID, type LargestPrime, NODE_COUNT, type PeerChange, type Trace, type Transmission } from "./trace.ts";
+import type { Program } from "./program.ts";
+import { emptyTrace, FIRST_ID, NODE_COUNT, type Trace } from "./trace.ts";
 
+/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
+const DURATION_MS = 45_000;
 /** Slow enough for the visitor to see a message travel. */
 const DELAY_RANGE_MS = [250, 900] as const;
 /** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
 const SEARCH_RANGE_MS = [2_000, 28_000] as const;
 /** After this many messages the network counts as flooded, and the run ends. A correct function sends far fewer. */
-const MAX_MESSAGES = 25_000;
+const MAX_MESSAGES = 10_000;
 /** Nodes do not periodically repeat their largest prime here. That would hide a function's failure to forward it. */
 const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 
 /** At the start the nodes form a line: each is configured with the previous one as its peer. */
-export function simulateNetwork(respond: Respond): Trace {
+export function simulateNetwork(program: Program): Trace {
 	const clock = new Clock();
 	const random = new SeededRandom(11);
-	const messages: Transmission[] = [];
-	const peerChanges: PeerChange[] = [];
-	const largestPrimes: LargestPrime[] = [];
+	// The student's random draws must not change the delays of the network.
+	const studentsRandom = new SeededRandom(12);
+	const trace = emptyTrace(NODE_COUNT, DURATION_MS);
+	const { messages, peerChanges, largestPrimes } = trace;
+	const respond = program.recordedIn(trace);
 	const isFlooded = (): boolean => messages.length >= MAX_MESSAGES;
 	// Real nodes first try to refute a claimed prime by trial division. Here that is not needed, since perform() answers every check at once.
 	const refutes = (): boolean => false;
@@ -36,7 +40,12 @@ export function simulateNetwork(respond: Respond): Trace {
 		const id = FIRST_ID + node;
 		const assumedAlive = node === 0 ? [] : [id - 1];
 		const options = { id, firstMessageId: 1, primeTtl: 2, timing: TIMING_WITHOUT_REPEATS, searches: true, assumedAlive };
-		const base = new BaseNode(options, { random: random.next, refutes, rules: BASE_RULES });
+		const base = new BaseNode(options, {
+			random: random.next,
+			refutes,
+			rules: BASE_RULES,
+			isReplaced: (routine) => isReplaced(respond, routine),
+		});
 		const timer = new Timer(clock);
 		const memory = {};
 		/** Only the search with this id may report a prime, so incrementing it cancels the running search. */
@@ -55,6 +64,7 @@ export function simulateNetwork(respond: Respond): Trace {
 			if (output.type === "send") for (const to of output.to) send(to, output.message);
 			else if (output.type === "check")
 				feed({ type: "verdict", claim: output.claim, verdict: isKnownMersenne(output.claim.data) ? "prime" : "composite" });
+			else if (output.type === "runs") runCustomRoutine(respond, output.routine, dependencies());
 			else if (output.type === "search") search(output.above);
 			else if (output.type === "stop-search") currentSearchId++;
 			else if (output.type === "event" && output.event === "peer-joined") addPeer(output.facts.peer);
@@ -75,22 +85,12 @@ export function simulateNetwork(respond: Respond): Trace {
 			const receiver = nodes[to - FIRST_ID];
 			if (receiver === undefined || to === id || isFlooded()) return;
 			const arrivesAt = clock.now + random.between(...DELAY_RANGE_MS);
-			const content = { exponent: message.data ?? 0, originator: message.msg_originator - FIRST_ID };
-			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, type: message.msg_type, ...content });
+			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, message, isLost: false });
 			clock.at(arrivesAt, () => receiver.receive(message));
 		};
-		const receive = (message: Message): void =>
-			runCustomRespond(respond, message, {
-				id,
-				now: clock.now,
-				memory,
-				base,
-				refutes,
-				random: random.next,
-				...BASE_RULES,
-				toBase: feed,
-				perform,
-			});
+		const fixed = { id, memory, base, refutes, random: studentsRandom.next, ...BASE_RULES, toBase: feed, perform };
+		const dependencies = () => ({ ...fixed, now: clock.now });
+		const receive = (message: Message): void => runCustomRespond(respond, message, dependencies());
 		const start = (): void => {
 			feed({ type: "start" });
 			for (const peer of assumedAlive) addPeer(peer);
@@ -99,7 +99,7 @@ export function simulateNetwork(respond: Respond): Trace {
 	});
 	for (const { start } of nodes) start();
 	while (!isFlooded() && clock.now < DURATION_MS) if (!clock.step()) break;
-	return { messages, peerChanges, largestPrimes, floodedAt: isFlooded() ? clock.now : null };
+	return { ...trace, floodedAt: isFlooded() ? clock.now : null };
 }
 
 function nextKnownPrime(above: number): number {

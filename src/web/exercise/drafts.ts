@@ -1,29 +1,129 @@
-// The code that the visitor has written in the exercise, one draft for each language. It is saved in localStorage for the next visit.
-import { FUNCTIONS, type Language } from "./functions.ts";
+// The code that the visitor has written, one draft for each task and language. It is saved in
+// localStorage for the next visit. Nothing that the page offers destroys a draft: an example is
+// only shown in its place, and if the visitor edits the example, the draft is set aside.
+import { examplesOf, type Language, startOf, type Task } from "./functions.ts";
 
-export interface Drafts extends Readonly<Record<Language, string>> {
+/** The names "js" and "py" are those of the first release. */
+type Slot = Language | `challenge ${Language}`;
+
+interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 	/** The language that the visitor used last. */
-	readonly language: Language;
+	readonly language?: Language;
+	readonly earlier?: readonly EarlierDraft[];
+	/** The lowest score in the challenge. */
+	readonly best?: number;
+}
+
+export interface EarlierDraft {
+	readonly slot: Slot;
+	readonly code: string;
+	/** When it was set aside, in milliseconds since 1970. */
+	readonly at: number;
+}
+
+interface TextStorage {
+	getItem(key: string): string | null;
+	setItem(key: string, value: string): void;
 }
 
 const STORAGE_KEY = "gimps-node respond";
 
-let drafts: Drafts = { language: "js", js: FUNCTIONS.js.start, py: FUNCTIONS.py.start };
-try {
-	drafts = { ...drafts, ...(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}") as object) };
-} catch {
-	// Some browsers have no localStorage for a page opened from disk.
-}
+export class Drafts {
+	readonly #storage: () => TextStorage;
+	#stored: Stored;
+	/** Shown in place of the drafts, until the page is closed. */
+	readonly #examples = new Map<Slot, string>();
 
-export function currentDrafts(): Drafts {
-	return drafts;
-}
+	/** `storage` may throw, as localStorage does in some browsers for a page opened from disk. */
+	constructor(storage: () => TextStorage) {
+		this.#storage = storage;
+		this.#stored = this.#read();
+	}
 
-export function saveDrafts(changed: Drafts): void {
-	drafts = changed;
-	try {
-		localStorage.setItem(STORAGE_KEY, JSON.stringify(changed));
-	} catch {
-		// Without localStorage the drafts last until the page is closed.
+	get language(): Language {
+		return this.#stored.language === "py" ? "py" : "js";
+	}
+
+	set language(language: Language) {
+		this.#save({ language });
+	}
+
+	get bestScore(): number | null {
+		return this.#stored.best ?? null;
+	}
+
+	noteScore(score: number): void {
+		if (score < (this.bestScore ?? Infinity)) this.#save({ best: score });
+	}
+
+	/** What the editor shows. */
+	code(task: Task): string {
+		return this.#examples.get(this.#slot(task)) ?? this.#draft(task);
+	}
+
+	/** The visitor has changed what the editor shows. */
+	edit(task: Task, code: string): void {
+		if (code === this.code(task)) return;
+		const slot = this.#slot(task);
+		if (this.hidesOwnCode(task) && code !== this.#draft(task)) {
+			const { earlier = [] } = { ...this.#stored, ...this.#read() };
+			const draft = { slot, code: this.#draft(task), at: Date.now() };
+			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
+		}
+		this.#examples.delete(slot);
+		this.#save({ [slot]: code });
+	}
+
+	/** Shows this code in place of the draft; null returns to the draft. */
+	show(task: Task, example: string | null): void {
+		if (example === null) this.#examples.delete(this.#slot(task));
+		else this.#examples.set(this.#slot(task), example);
+	}
+
+	/** Makes this code the draft, and sets the previous one aside. */
+	replace(task: Task, code: string): void {
+		this.show(task, "");
+		this.edit(task, code);
+	}
+
+	/** Whether an example is shown in place of code that the visitor wrote. */
+	hidesOwnCode(task: Task): boolean {
+		const draft = this.#draft(task);
+		return draft !== this.code(task) && examplesOf(task, this.language).every(({ code }) => code !== draft);
+	}
+
+	/** The drafts that were set aside, the latest first. */
+	earlier(task: Task): EarlierDraft[] {
+		return (this.#stored.earlier ?? []).filter(({ slot, code }) => slot === this.#slot(task) && code !== this.#draft(task));
+	}
+
+	#slot(task: Task): Slot {
+		return task === "exercise" ? this.language : `challenge ${this.language}`;
+	}
+
+	#draft(task: Task): string {
+		const draft = this.#stored[this.#slot(task)];
+		return typeof draft === "string" ? draft : startOf(task, this.language);
+	}
+
+	#read(): Stored {
+		try {
+			return { ...(JSON.parse(this.#storage().getItem(STORAGE_KEY) ?? "{}") as Stored) };
+		} catch {
+			return {};
+		}
+	}
+
+	#save(changes: Stored): void {
+		this.#stored = { ...this.#stored, ...changes };
+		try {
+			// Another tab may have saved its own draft meanwhile.
+			this.#storage().setItem(STORAGE_KEY, JSON.stringify({ ...this.#stored, ...this.#read(), ...changes }));
+		} catch {
+			// Without localStorage the drafts last until the page is closed.
+		}
 	}
 }
+
+/** The drafts of this page. */
+export const drafts = new Drafts(() => localStorage);

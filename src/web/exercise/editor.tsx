@@ -1,84 +1,96 @@
-// The exercise's code editor: syntax highlighting, line numbers, automatic indentation, and Ctrl+/ for comments. It is a textarea with transparent text on
-// top of a <pre> that shows the highlighted code. Its own changes go through typeText(), so that the browser's undo works for them too.
+// The exercise's code editor: a textarea with transparent text on top of a <pre> that shows the
+// highlighted code and the line numbers. An editor library would double the size of the page. All
+// changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { backspace, difference, type Edit, indent, newLine, outdent, type Selection, toggleComment } from "./editing.ts";
 import type { Language } from "./functions.ts";
 
-/** `tokens` matches what is highlighted: a comment (group 1), a string (group 2), or else a keyword. */
-const SYNTAX: Readonly<Record<Language, { readonly comment: string; readonly indent: string; readonly tokens: RegExp }>> = {
-	js: {
-		comment: "//",
-		indent: "\t",
-		tokens:
-			/(\/\/.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\\n])*`)|\b(?:export|default|function|const|let|var|return|if|else|for|of|in|while|new|true|false|null|typeof|throw)\b/g,
-	},
-	py: {
-		comment: "#",
-		indent: "    ",
-		tokens:
-			/(#.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\b(?:def|return|if|elif|else|for|in|while|not|and|or|is|None|True|False|pass|import|from|global|continue|break|try|except|lambda)\b/g,
-	},
+/** What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword. */
+const TOKENS: Readonly<Record<Language, RegExp>> = {
+	js: /(\/\/.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\\n])*`)|\b(___)\b|\b(?:export|default|function|const|let|var|return|if|else|for|of|in|while|new|true|false|null|typeof|throw)\b/g,
+	py: /(#.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\b(___)\b|\b(?:def|return|if|elif|else|for|in|while|not|and|or|is|None|True|False|pass|import|from|global|continue|break|try|except|lambda)\b/g,
 };
 
 interface EditorProps {
 	readonly code: string;
 	readonly language: Language;
 	readonly errorLine: number | null;
+	/** The lines that the panel of feedback asks to change. */
+	readonly hintLines: readonly number[];
+	/** Each new object moves the caret to this line. */
+	readonly goTo: { readonly line: number } | null;
 	readonly onInput: (code: string) => void;
 }
 
-export function Editor({ code, language, errorLine, onInput }: EditorProps) {
+export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: EditorProps) {
 	const area = useRef<HTMLTextAreaElement>(null);
 	const highlighted = useRef<HTMLPreElement>(null);
-	const { comment, indent, tokens } = SYNTAX[language];
+	/** After Escape, Tab leaves the editor, so that it is no trap for keyboard users. */
+	const isAfterEscape = useRef(false);
+	const isSettingCode = useRef(false);
+	const firstGoTo = useRef(goTo);
 	const syncScroll = (): void => highlighted.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
-	// Code that the parent sets, such as an example, is "typed" into the textarea, so that the user can undo it. This must be a layout effect: a
-	// normal one may run after the next keystroke, and would then overwrite it with the outdated code.
+	const scrollToLine = (line: number): void => {
+		const element = highlighted.current!.querySelector<HTMLElement>(`[data-line="${line}"]`);
+		area.current!.scrollTo(0, (element?.offsetTop ?? 0) - area.current!.clientHeight / 3);
+	};
+	// Code that the parent sets, such as an example, is "typed" into the textarea. This must be a
+	// layout effect: a normal one may run after the next keystroke, and would then overwrite it.
 	useLayoutEffect(() => {
-		const { current } = area;
-		if (current === null || current.value === code) return;
+		const textarea = area.current!;
+		if (textarea.value === code) return;
 		const focused = document.activeElement;
-		current.focus({ preventScroll: true });
-		current.select();
-		typeText(current, code);
-		current.setSelectionRange(0, 0);
+		const edit = difference(textarea.value, code);
+		textarea.focus({ preventScroll: true });
+		isSettingCode.current = true;
+		applyEdit(textarea, edit);
+		isSettingCode.current = false;
+		scrollToLine(code.slice(0, edit.from).split("\n").length);
+		if (focused !== textarea) textarea.blur();
 		if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
 	}, [code]);
+	useLayoutEffect(() => {
+		// A new editor, for another language, ignores the request that the previous one got.
+		if (goTo === null || goTo === firstGoTo.current) return;
+		const lines = code.split("\n").slice(0, goTo.line);
+		const caret = lines.join("\n").length - lines.at(-1)!.trimStart().length;
+		area.current!.setSelectionRange(caret, caret);
+		area.current!.focus();
+		scrollToLine(goTo.line);
+	}, [goTo]);
 	useEffect(syncScroll);
 	const onKeyDown = (event: KeyboardEvent): void => {
-		const { value, selectionStart: from, selectionEnd: to } = area.current!;
-		const lineStart = value.lastIndexOf("\n", from - 1) + 1;
-		if (event.key === "Enter" && !event.shiftKey && !event.isComposing) {
-			event.preventDefault();
-			// Keeps the indentation of this line, and adds a level after an opening bracket or a colon.
-			const before = value.slice(lineStart, from);
-			typeText(area.current!, `\n${/^\s*/.exec(before)![0]}${/[{([:]\s*$/.test(before) ? indent : ""}`);
-		} else if (event.key === "/" && (event.ctrlKey || event.metaKey)) {
-			event.preventDefault();
-			const lineEnd = `${value}\n`.indexOf("\n", to);
-			area.current!.setSelectionRange(lineStart, lineEnd);
-			typeText(area.current!, toggleComment(value.slice(lineStart, lineEnd), comment));
-		}
+		const { value: text, selectionStart: from, selectionEnd: to } = area.current!;
+		const leaves = isAfterEscape.current && event.key === "Tab";
+		if (event.key !== "Shift") isAfterEscape.current = event.key === "Escape";
+		const edit = leaves || event.isComposing ? null : editForKey(event, { text, from, to }, language);
+		if (edit === null) return;
+		event.preventDefault();
+		applyEdit(area.current!, edit);
 	};
+	const classOfLine = (line: number) => (line === errorLine ? "error" : hintLines.includes(line) ? "hint" : undefined);
 	return (
-		<div class="editor">
+		<div class={`editor ${language}`}>
 			<pre ref={highlighted} aria-hidden="true">
-				{code.split("\n").map((line, index) => (
-					<span key={index} data-line={index + 1} class={index + 1 === errorLine ? "error" : undefined}>
-						{[...highlight(line, tokens)]}
-						{"\n"}
-					</span>
-				))}
+				<code>
+					{code.split("\n").map((line, index) => (
+						<span key={index} data-line={index + 1} class={classOfLine(index + 1)}>
+							{[...highlight(line, TOKENS[language])]}
+						</span>
+					))}
+				</code>
 			</pre>
 			<textarea
 				ref={area}
 				aria-label="respond"
-				aria-describedby="code-error"
+				aria-describedby="code-error editor-keys"
 				spellcheck={false}
 				autocapitalize="off"
 				autocomplete="off"
+				autocorrect="off"
 				wrap="off"
 				defaultValue={code}
-				onInput={({ currentTarget }) => onInput(currentTarget.value)}
+				onInput={({ currentTarget }) => isSettingCode.current || onInput(currentTarget.value)}
 				onScroll={syncScroll}
 				onKeyDown={onKeyDown}
 			/>
@@ -86,28 +98,35 @@ export function Editor({ code, language, errorLine, onInput }: EditorProps) {
 	);
 }
 
-/** Replaces the selection, as if the user had typed the text. */
-function typeText(area: HTMLTextAreaElement, text: string): void {
-	// execCommand is deprecated, but still the only way to preserve the undo history.
-	if (document.execCommand("insertText", false, text)) return;
-	area.setRangeText(text, area.selectionStart, area.selectionEnd, "end");
-	area.dispatchEvent(new InputEvent("input", { bubbles: true }));
+function editForKey({ key, shiftKey, ctrlKey, metaKey, altKey }: KeyboardEvent, selection: Selection, language: Language): Edit | null {
+	if (ctrlKey || metaKey) return key === "/" ? toggleComment(selection, language) : null;
+	if (altKey) return null;
+	if (key === "Tab") return (shiftKey ? outdent : indent)(selection, language);
+	if (key === "Enter") return newLine(selection, language);
+	return key === "Backspace" ? backspace(selection, language) : null;
 }
 
-/** Comments out all lines, or uncomments them if all are commented out. */
-function toggleComment(text: string, comment: string): string {
-	const lines = text.split("\n");
-	const isCommented = lines.every((line) => line.trim() === "" || line.trim().startsWith(comment));
-	const [from, to] = isCommented ? [new RegExp(`${comment} ?`), ""] : [/(?=\S)/, `${comment} `];
-	return lines.map((line) => line.replace(from, to)).join("\n");
+/** Changes the text as if the user had typed. */
+function applyEdit(area: HTMLTextAreaElement, { from, to, insert, select }: Edit): void {
+	if (area.value.slice(from, to) === insert && select !== undefined) return;
+	const expected = area.value.slice(0, from) + insert + area.value.slice(to);
+	area.setSelectionRange(from, to);
+	// execCommand is deprecated, but still the only way to preserve the undo history.
+	document.execCommand(insert === "" ? "delete" : "insertText", false, insert);
+	if (area.value !== expected) {
+		area.value = expected;
+		area.setSelectionRange(from + insert.length, from + insert.length);
+		area.dispatchEvent(new InputEvent("input", { bubbles: true }));
+	}
+	if (select !== undefined) area.setSelectionRange(...select);
 }
 
 function* highlight(line: string, tokens: RegExp) {
 	let from = 0;
 	for (const match of line.matchAll(tokens)) {
-		const [text, comment, string] = match;
+		const [text, comment, string, blank] = match;
 		yield line.slice(from, match.index);
-		yield <i class={(comment && "comment") || (string && "string") || "keyword"}>{text}</i>;
+		yield <i class={(comment && "comment") || (string && "string") || (blank && "blank") || "keyword"}>{text}</i>;
 		from = match.index + text.length;
 	}
 	yield line.slice(from);

@@ -7,14 +7,14 @@ import InlineWorker from "./worker.ts?worker&inline";
 
 /** A busy worker sends a heartbeat about every 0.1 s. */
 const HEARTBEAT_TIMEOUT_MS = 2_000;
-/** On a busy machine the browser may take this long to load the worker. */
-const START_TIMEOUT_MS = 15_000;
+/** A slow phone may take this long to load the worker and start Python. */
+const START_TIMEOUT_MS = 90_000;
 
-/** The worker has been terminated when onHang or onCrash is called. */
+/** The worker has been terminated when onSilence or onCrash is called. */
 interface Callbacks {
 	readonly onReport: (report: Report) => void;
-	/** The function did not return. */
-	readonly onHang: () => void;
+	/** The heartbeats have stopped, or the worker did not start. */
+	readonly onSilence: () => void;
 	/** The worker had an uncaught error, usually a bug in this page. */
 	readonly onCrash: (reason: string) => void;
 }
@@ -24,7 +24,7 @@ export class FunctionWorker {
 	#worker: Worker | null = null;
 	readonly #watchdog = new Watchdog(() => {
 		this.terminate();
-		this.#callbacks.onHang();
+		this.#callbacks.onSilence();
 	});
 
 	constructor(callbacks: Callbacks) {
@@ -46,14 +46,18 @@ export class FunctionWorker {
 	#start(): Worker {
 		const worker = new InlineWorker();
 		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
-			// "calling" names the message that the function is about to get, so it is a sign of life too. The other reports mean that the worker has finished.
-			if (report.type === "heartbeat" || report.type === "calling") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
+			// A terminated worker's last reports may still be on their way.
+			if (worker !== this.#worker) return;
+			const isBusy = report.type === "heartbeat" || report.type === "calling" || report.type === "returned";
+			if (isBusy) this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
 			else this.#watchdog.stop();
 			this.#callbacks.onReport(report);
 		});
 		worker.addEventListener("error", ({ message }) => {
+			if (worker !== this.#worker) return;
 			this.terminate();
-			this.#callbacks.onCrash(`internal error: ${message}`);
+			// The event has no message if the worker could not be loaded.
+			this.#callbacks.onCrash(message || "The browser did not start the simulation");
 		});
 		return worker;
 	}

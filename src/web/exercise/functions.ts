@@ -1,35 +1,45 @@
-// The sample code of the exercise, in JavaScript and Python: a starting version of `respond` with gaps, the steps that fill them, the solution, and
-// common mistakes to try.
+// The sample code of the exercise, in JavaScript and Python: a starting version of `respond` with
+// gaps, the steps that fill them, the solution, and common mistakes to try.
 //
-// All are derived from one template per language. Lines without a leading digit never change. Lines with a digit are versions of one passage:
+// All are derived from one template per language. Lines without a leading digit never change. Lines
+// with a digit are versions of one passage:
 //
-//   0  // send(...)        in the starting version
+//   0  //send(___)         in the starting version
 //   5  send(peers)         replaces it in the step for rule 5 (counted from 1, see rules.ts)
-//   8  send(otherPeers)    replaces that in the step for rule 8; the last version is part of the solution
+//   9  send(otherPeers)    replaces that in the step for rule 9; the last version is the solution's
 //
-// Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them.
+// Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them. No space follows the
+// comment mark of a gap, so that removing the mark leaves Python's indentation right.
+import { CHALLENGE_START, ROUTINES } from "./later-functions.ts";
 
 export type Language = "js" | "py";
+/** Hard mode is a part of the exercise: its routines are in the same file as `respond`. */
+export type Task = "exercise" | "challenge";
+
+export const LANGUAGES: Readonly<Record<Language, string>> = { js: "JavaScript", py: "Python" };
+export const COMMENT: Readonly<Record<Language, string>> = { js: "//", py: "#" };
+/** Stands for something that the student has to fill in. */
+export const BLANK = "___";
 
 const JAVASCRIPT = `// Every node in the picture runs this for each message that it receives.
 export default function respond(state, message) {
 	const actions = [];
 
 	// The sender of this copy is alive. Record that, or it will be evicted:
-0	// actions.push({ do: "hear", peer: message.msg_forwarder });
+0	//actions.push({ do: "hear", peer: message.msg_forwarder });
 1	actions.push({ do: "hear", peer: message.msg_forwarder });
 
 	// Stop if the message is a duplicate. Otherwise remember it:
-0	// if (state.hasSeen(message)) return actions;
-0	// actions.push({ do: "remember" });
-9	if (state.hasSeen(message)) return actions;
-9	actions.push({ do: "remember" });
+0	//if (state.hasSeen(message)) return actions;
+0	//actions.push({ do: "remember" });
+8	if (state.hasSeen(message)) return actions;
+8	actions.push({ do: "remember" });
 
 	if (message.msg_type === "PING") {
 		// Answer the node that asked, in your own name:
-0		// const you = { msg_forwarder: state.id, msg_originator: ... };
-0		// const pong = { ...message, msg_type: "PONG", ...you };
-0		// actions.push({ do: "send", to: [...], message: pong });
+0		//const you = { msg_forwarder: state.id, msg_originator: ___ };
+0		//const pong = { ...message, msg_type: "PONG", ...you };
+0		//actions.push({ do: "send", to: [___], message: pong });
 2		const you = { msg_forwarder: state.id, msg_originator: state.id };
 2		const pong = { ...message, msg_type: "PONG", ...you };
 2		actions.push({ do: "send", to: [message.msg_forwarder], message: pong });
@@ -37,26 +47,27 @@ export default function respond(state, message) {
 
 	if (message.msg_type === "PRIME") {
 		// Accept it if it is larger than state.biggest_prime. Who found it?
-0		// const find = { exponent: message.data, sender: ... };
-0		// actions.push({ do: "believe", ...find });
+0		//const find = { exponent: message.data, sender: ___ };
+0		//actions.push({ do: "believe", ...find });
 3		const find = { exponent: message.data, sender: message.msg_originator };
 3		if (message.data > state.biggest_prime)
 3			actions.push({ do: "believe", ...find });
 
 		// The finder becomes a peer:
-0		// actions.push({ do: "hear", peer: ... });
+0		//actions.push({ do: "hear", peer: ___ });
 4		actions.push({ do: "hear", peer: message.msg_originator });
 
-		// With ttl above 0, forward a copy with a lower ttl. To which peers?
-0		// const copy = { ...message, msg_forwarder: state.id, ttl: ... };
+		// With ttl above 0, forward a copy with a lower ttl to your peers:
+0		//const copy = { ...message, msg_forwarder: state.id, ttl: ___ };
 5		const copy = { ...message, msg_forwarder: state.id, ttl: message.ttl - 1 };
-0		// actions.push({ do: "send", to: state.peers, message: copy });
+0		//if (message.ttl > 0)
+0		//	actions.push({ do: "send", to: state.peers, message: copy });
 5		if (message.ttl > 0)
 5			actions.push({ do: "send", to: state.peers, message: copy });
-8		const informed = [message.msg_forwarder, message.msg_originator];
-8		const others = state.peers.filter((peer) => !informed.includes(peer));
-8		if (message.ttl > 0)
-8			actions.push({ do: "send", to: others, message: copy });
+9		const informed = [message.msg_forwarder, message.msg_originator];
+9		const others = state.peers.filter((peer) => !informed.includes(peer));
+9		if (message.ttl > 0)
+9			actions.push({ do: "send", to: others, message: copy });
 	}
 	return actions;
 }
@@ -68,48 +79,49 @@ const PYTHON = `# Every node in the picture runs this for each message that it r
 def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 
     # The sender of this copy is alive. Record that, or it will be evicted:
-0    # update_last_heard_from(msg_forwarder)
+0    #update_last_heard_from(msg_forwarder)
 1    update_last_heard_from(msg_forwarder)
 
     # Stop if the message is your own or a duplicate. Otherwise remember it:
-0    # ${IF_DUPLICATE}
-0    #     return
-0    # RECEIVED_MESSAGES.add((msg_originator, msg_id))
-9    ${IF_DUPLICATE}
-9        return
-9    RECEIVED_MESSAGES.add((msg_originator, msg_id))
+0    #${IF_DUPLICATE}
+0    #    return
+0    #RECEIVED_MESSAGES.add((msg_originator, msg_id))
+8    ${IF_DUPLICATE}
+8        return
+8    RECEIVED_MESSAGES.add((msg_originator, msg_id))
 
     if msg_type == PING:
-        pass  # Answer the node that asked:
-0        # send_message_to(..., {"msg_type": PONG, "ttl": 0, "data": None}, False)
-2        send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False)
+        # Answer the node that asked:
+        pong = {"msg_type": PONG, "ttl": 0, "data": None}
+0        #send_message_to(___, pong, False)
+2        send_message_to(msg_forwarder, pong, False)
 
     if msg_type == PRIME:
         pass  # Accept it if it is larger than your largest. Who found it?
-0        # if data > STATE["biggest_prime"]:
-0        #     STATE["biggest_prime"] = data
-0        #     STATE["biggest_prime_sender"] = ...
+0        #if data > STATE["biggest_prime"]:
+0        #    STATE["biggest_prime"] = data
+0        #    STATE["biggest_prime_sender"] = ___
 3        if data > STATE["biggest_prime"]:
 3            STATE["biggest_prime"] = data
 3            STATE["biggest_prime_sender"] = msg_originator
 
         # The finder becomes a peer:
-0        # update_last_heard_from(...)
+0        #update_last_heard_from(___)
 4        update_last_heard_from(msg_originator)
 
-        # With ttl above 0, forward a copy with a lower ttl. To which peers?
-0        # if ttl > 0:
-0        #     copy = {"msg_type": PRIME, "ttl": ..., "data": data}
-0        #     copy["msg_originator"] = msg_originator
-0        #     for peer in list(STATE["peers"]):
+        # With ttl above 0, forward a copy with a lower ttl to your peers:
+0        #if ttl > 0:
+0        #    copy = {"msg_type": PRIME, "ttl": ___, "data": data}
+0        #    copy["msg_originator"] = msg_originator
+0        #    for peer in list(STATE["peers"]):
 5        if ttl > 0:
 5            copy = {"msg_type": PRIME, "ttl": ttl - 1, "data": data}
 5            copy["msg_originator"] = msg_originator
 5            for peer in list(STATE["peers"]):
-0        #         send_message_to(peer, copy, True)
+0        #        send_message_to(peer, copy, True)
 5                send_message_to(peer, copy, True)
-8                if peer not in (msg_forwarder, msg_originator):
-8                    send_message_to(peer, copy, True)
+9                if peer not in (msg_forwarder, msg_originator):
+9                    send_message_to(peer, copy, True)
 `;
 
 interface Version {
@@ -143,7 +155,6 @@ function parseTemplate(template: string, mistakes: readonly Mistake[]) {
 		mistakes,
 		/** The starting version, with all its gaps. */
 		start: passages.map(([first]) => first!.text).join(""),
-		firstGapLine: template.split("\n").findIndex((line) => line.startsWith("0")) + 1,
 	};
 }
 
@@ -169,16 +180,68 @@ export const FUNCTIONS = {
 	]),
 } satisfies Readonly<Record<Language, unknown>>;
 
-/** Returns the code after the step for this rule; null if the rule has no step, or the code no longer contains the lines that the step replaces. */
-export function applyStep(code: string, language: Language, rule: number): string | null {
-	const changes = FUNCTIONS[language].passages.flatMap((versions): Change[] => {
-		const index = versions.findIndex((version) => version.rule === String(rule));
-		return index < 1 ? [] : [[versions[index - 1]!.text, versions[index]!.text]];
-	});
-	return changes.length > 0 && changes.every(([from]) => code.includes(from)) ? applyChanges(code, changes) : null;
+/** The lines of the template that the student has to change for a rule. */
+export interface Step {
+	/** Counted from 1. */
+	readonly lines: readonly number[];
+	/** The code after the change. */
+	readonly code: string;
 }
 
-/** Whether the code is still the starting version. The text of comments is ignored, since a stored draft may have the wording of an earlier release. */
+/** null if the rule has no step, or the student has replaced its lines with others. */
+export function stepFor(code: string, language: Language, rule: number): Step | null {
+	// Lines still match after their comment marks are removed. Drafts of the first release have
+	// "..." for a blank.
+	const essence = (line: string): string => line.replace(COMMENT[language], "").replaceAll(BLANK, "...").replaceAll(/\s/g, "");
+	const written = code.split("\n");
+	const changed = written.map((line) => `${line}\n`);
+	const lines: number[] = [];
+	for (const versions of FUNCTIONS[language].passages) {
+		const index = versions.findIndex((version) => version.rule === String(rule));
+		if (index < 1) continue;
+		const sought = versions[index - 1]!.text.trimEnd().split("\n").map(essence);
+		const start = written.findIndex((_, at) => sought.every((line, offset) => essence(written[at + offset] ?? "") === line));
+		if (start < 0) return null;
+		// A whole node.py, for example, may be indented differently.
+		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
+		changed.fill("", start, start + sought.length);
+		changed[start] = versions[index]!.text;
+		lines.push(...sought.map((_, offset) => start + offset + 1));
+	}
+	const result = changed.join("").slice(0, -1);
+	return result === code ? null : { lines, code: result };
+}
+
+export function startOf(task: Task, language: Language): string {
+	return task === "exercise" ? FUNCTIONS[language].start : CHALLENGE_START[language];
+}
+
+/** Appends the empty routines of hard mode that the code does not have yet. */
+export function withRoutines(code: string, language: Language): string {
+	const missing = Object.entries(ROUTINES[language]).filter(([name]) => !new RegExp(`(def|function|const) ${name}\\b`).test(code));
+	return [`${code.trimEnd()}\n`, ...missing.map(([, { start }]) => start)].join("\n");
+}
+
+export interface Example {
+	readonly id: string;
+	/** Completes "Try a function that ...". */
+	readonly name: string;
+	readonly code: string;
+}
+
+/** All but the one with the id "start" give the solution away. */
+export function examplesOf(task: Task, language: Language): Example[] {
+	if (task === "challenge") return [{ id: "start", name: "floods (start over)", code: startOf(task, language) }];
+	const routines = Object.values(ROUTINES[language]).map(({ solution }) => solution);
+	return [
+		...FUNCTIONS[language].mistakes.map(([name], index) => ({ id: String(index), name, code: withMistake(language, index) })),
+		{ id: "solved", name: "is correct", code: solutionOf(language) },
+		{ id: "hard", name: "solves hard mode", code: [solutionOf(language), ...routines].join("\n") },
+		{ id: "start", name: "has gaps (start over)", code: startOf(task, language) },
+	];
+}
+
+/** Whether the code is still the starting version, apart from its comments. */
 export function isUnedited(code: string, language: Language): boolean {
 	const comments = language === "js" ? /\/\/.*/g : /#.*/g;
 	return code.replaceAll(comments, "") === FUNCTIONS[language].start.replaceAll(comments, "");

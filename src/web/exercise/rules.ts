@@ -1,113 +1,103 @@
-// The rules that the visitor's function has to follow, as the exercise lists them. Each rule groups some checks of the judge, the project's conformance
-// tester (src/lab/judge/checks.ts). This file turns the outcomes of those checks into a verdict for each rule, and into a grade for a class.
-import { type CheckId, CHECKS } from "../../lab/judge/checks.ts";
-import type { Entry } from "../../lab/judge/conversation.ts";
-import type { SimulatedOutcome } from "../../lab/judge/simulated.ts";
+// The rules that the student's file has to follow, as the page lists them. cases.ts checks them.
+// All but one come from the text of the original exercise; the last three are its hard mode.
+import type { CheckId } from "../../lab/judge/checks.ts";
 
-interface Rule {
+/** The routines of hard mode, by their names in the original exercise. */
+export type Routine = "send_pings_to_everyone" | "evict_stale_peers";
+
+export interface Rule {
+	readonly id: RuleId;
 	readonly text: string;
-	/** The first check that fails provides the explanation. */
+	/** The checks by which `gimps-node judge` tests the same in a whole program. */
 	readonly checks: readonly CheckId[];
-	/** Indexes of the rules that have to hold before this one can be checked. */
-	readonly needs?: readonly number[];
+	/** The judge's level to which the rule belongs. */
+	readonly level: number;
+	/** The rules that have to hold before this one can be checked. */
+	readonly needs?: readonly RuleId[];
+	/** The rule goes beyond the original exercise. */
+	readonly isOurs?: true;
+	/** The rule applies only if the file has this routine. */
+	readonly routine?: Routine;
 }
 
-const PONG_RULE = 1;
-const FORWARD_RULE = 4;
+const ORIGINAL_IDS = ["alive", "pong", "accept", "learn", "forward", "ttl", "copy", "duplicate"] as const;
+export type RuleId = (typeof ORIGINAL_IDS)[number] | "not-back" | "ping" | "evict" | "keep";
 
+/** The rules for `respond`. */
 export const RULES: readonly Rule[] = [
-	{ text: "A peer that sends anything stays on the list.", checks: ["duplicate-counts", "not-too-soon"] },
+	{ id: "alive", text: "The sender of any message is marked as alive.", level: 3, checks: ["not-too-soon"] },
+	{ id: "pong", text: "A PING is answered with a PONG.", level: 1, checks: ["pong", "pong-fields", "pong-each"] },
+	{ id: "accept", text: "A larger prime is accepted, and its finder is credited.", level: 4, checks: ["hands-over", "credit"] },
+	{ id: "learn", text: "The finder of a prime becomes a peer.", level: 5, checks: ["learns"] },
+	{ id: "forward", text: "A PRIME is forwarded to the other peers.", level: 4, checks: ["forwards", "forward-smaller"] },
 	{
-		text: "A PING is answered with a PONG.",
-		checks: ["pong", "pong-fields", "pong-each", "closed-link", "evicted-returns", "itself-configured"],
-	},
-	{
-		text: "A larger prime is accepted, and its finder is credited.",
-		checks: ["hands-over", "credit", "hand-over-original", "hand-over-originator"],
-	},
-	{ text: "The finder of a prime becomes a peer.", checks: ["learns", "learned-pinged", "learns-address"] },
-	{ text: "A PRIME is forwarded to the other peers.", checks: ["forwards", "forward-smaller"] },
-	{
+		id: "ttl",
 		text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.",
+		level: 4,
 		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
-		needs: [FORWARD_RULE],
+		needs: ["forward"],
 	},
 	{
+		id: "copy",
 		text: "In the copy only ttl and msg_forwarder change.",
-		checks: ["forward-id", "forward-originator", "forward-forwarder", "forward-address", "forward-fields", "forward-large-id"],
-		needs: [FORWARD_RULE],
+		level: 4,
+		checks: ["forward-id", "forward-originator", "forward-forwarder"],
+		needs: ["forward"],
 	},
-	{ text: "No copy goes back to its sender, or to the finder.", checks: ["not-back", "not-to-originator"], needs: [FORWARD_RULE] },
 	{
-		text: "A duplicate message is ignored.",
-		checks: ["once", "once-from-others", "ping-once", "own-back", "same-id", "restart-pong", "restart-gossip"],
-		needs: [PONG_RULE, FORWARD_RULE],
+		id: "duplicate",
+		text: "A duplicate only shows that its sender is alive.",
+		level: 4,
+		checks: ["duplicate-counts", "once", "once-from-others", "ping-once", "same-id"],
+		needs: ["alive", "pong", "forward"],
+	},
+	{
+		id: "not-back",
+		text: "No copy goes back to its sender or finder; a finder ignores one that does.",
+		level: 4,
+		checks: ["not-back", "not-to-originator", "own-back"],
+		needs: ORIGINAL_IDS,
+		isOurs: true,
 	},
 ];
 
-export interface Verdict {
-	/** "waits" means that the rule could not be checked yet, usually because it needs another rule. */
-	readonly status: "holds" | "fails" | "waits";
-	/** Why it fails; "" if it does not. */
-	readonly reason: string;
-	/** The first messages of the failed check. */
-	readonly messages: readonly ShownMessage[];
+export const HARD_RULES: readonly Rule[] = [
+	{ id: "ping", text: "Each peer gets a PING.", level: 3, checks: ["pings-in-time"], routine: "send_pings_to_everyone" },
+	{ id: "evict", text: "A peer that is silent for over 10 s is evicted.", level: 3, checks: ["evicts"], routine: "evict_stale_peers" },
+	{ id: "keep", text: "All other peers stay.", level: 3, checks: ["not-too-soon"], needs: ["evict"], routine: "evict_stale_peers" },
+];
+
+export const ALL_RULES = [...RULES, ...HARD_RULES];
+
+/** "waits": a rule that it needs does not hold. "absent": the file does not have its routine. */
+export type Status = "holds" | "fails" | "waits" | "absent";
+export type Statuses = Readonly<Record<RuleId, Status>>;
+
+/** The rule to work on next. Ours comes last, so that it never stands in the way of the original's. */
+export function firstFailing(statuses: Statuses): Rule | undefined {
+	const failing = ALL_RULES.filter(({ id }) => statuses[id] === "fails");
+	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
 }
 
-interface ShownMessage {
-	readonly from: string;
-	readonly to: string;
-	readonly type: string;
-	readonly fields: readonly (readonly [name: string, value: string])[];
-}
-
-type Outcomes = ReadonlyMap<CheckId, SimulatedOutcome>;
-
-export const NOT_CHECKED: Verdict = { status: "waits", reason: "", messages: [] };
-const MAX_SHOWN_MESSAGES = 4;
-/** These are always shown for a PRIME. Apart from that, a field is shown only if the reason for the failure mentions it. */
-const PRIME_FIELDS = ["data", "ttl", "msg_originator"];
-const FIELDS = [...PRIME_FIELDS, "msg_id", "msg_forwarder"];
-
-export function verdictsOf(outcomes: Outcomes): Verdict[] {
-	const verdicts: Verdict[] = [];
-	for (const { checks, needs = [] } of RULES) {
-		const results = checks.map((id) => outcomes.get(id));
-		const failed = results.find((result) => result?.outcome.is === "failed");
-		if (needs.some((index) => verdicts[index]!.status !== "holds")) verdicts.push(NOT_CHECKED);
-		else if (failed?.outcome.is === "failed") verdicts.push(explainFailure(failed.outcome.reason, failed.outcome.conversation, failed.id));
-		else verdicts.push(results.every((result) => result?.outcome.is === "passed") ? { ...NOT_CHECKED, status: "holds" } : NOT_CHECKED);
-	}
-	return verdicts;
-}
-
-/** The judge's ids have five digits. The page calls the node under test "you", and the peers nodeId + 1, nodeId + 2 and so on A, B and so on. */
-function explainFailure(reason: string, conversation: readonly Entry[], nodeId: number): Verdict {
-	const nameOf = (id: number): string => (id === nodeId ? "you" : ("ABCDEFGHIJKLMNOPQRSTUVWXYZ"[id - nodeId - 1] ?? String(id)));
-	const replaceIds = (text: string): string => text.replaceAll(/\b(?:peer )?(\d{5})\b/g, (_, id: string) => nameOf(Number(id)));
-	// An entry of the kind "says" is a message. PRIMEs for the exponent 2 are left out: they only introduce nodes to each other.
-	const entries = conversation.filter(({ what, text }) => what === "says" && !text.includes('"data":2}')).slice(0, MAX_SHOWN_MESSAGES);
-	const messages = entries.map(({ by, peer, text }): ShownMessage => {
-		const message = JSON.parse(text) as Readonly<Record<string, unknown>>;
-		const type = String(message["msg_type"]);
-		const names = FIELDS.filter((name) => reason.includes(name) || (type === "PRIME" && PRIME_FIELDS.includes(name)));
-		const [from, to] = by === "node" ? ["you", nameOf(peer)] : [nameOf(peer), "you"];
-		return { from, to, type, fields: names.map((name) => [name, replaceIds(String(message[name]))]) };
-	});
-	return { status: "fails", reason: replaceIds(reason), messages };
-}
-
-/** How far a function gets in the levels of `gimps-node judge`, by which a class compares all programs. */
+/** How far a student has come, as a class shows it. */
 export interface Grade {
-	/** The highest level up to which it passes all checks that were run; 0 if it fails one of level 1. */
+	/** The level of `gimps-node judge` below the lowest one with a rule that does not hold. */
 	readonly level: number;
-	/** The sentence of the lowest check that it does not pass; "" if it passes all. */
+	/** For each rule that applies, in order, whether it holds. */
+	readonly rules: readonly boolean[];
+	/** The text of the rule to work on next; "" if all hold. */
 	readonly next: string;
 }
 
-export function gradeOf(outcomes: Outcomes): Grade {
-	const notPassed = [...outcomes].flatMap(([id, { outcome }]) => (outcome.is === "passed" ? [] : CHECKS[id]));
-	const [first] = notPassed.toSorted((a, b) => a.level - b.level);
-	if (first !== undefined) return { level: first.level - 1, next: first.sentence };
-	return { level: Math.max(...Object.values(CHECKS).map(({ level }) => level)), next: "" };
+/** The real node around a correct function passes all of the judge's levels. */
+const TOP_LEVEL = 7;
+
+export function gradeOf(statuses: Statuses): Grade {
+	const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent");
+	const unmet = rules.filter(({ id }) => statuses[id] === "fails");
+	return {
+		level: Math.min(TOP_LEVEL, ...unmet.map(({ level }) => level - 1)),
+		rules: rules.map(({ id }) => statuses[id] === "holds"),
+		next: firstFailing(statuses)?.text ?? "",
+	};
 }

@@ -1,41 +1,44 @@
-// Runs the visitor's function in the worker whenever it changes, one run at a time, and reports the outcome of the latest version.
+// Runs the student's code in the worker whenever it changes, one run at a time, and reports the
+// outcome of the latest version.
 //
-// If the function hangs, the worker is terminated, and cannot say for which message. Reporting every message in advance would be too slow. But the
-// simulation is deterministic, so the function is run a second time, and now the worker reports each message from its last heartbeat on. The last message
-// that it reports is the one at which the function hangs.
-import type { Message } from "../../protocol/respond.ts";
+// A worker that falls silent is terminated, but that alone proves nothing: the device may be busy.
+// So the code is run a second time, and now the worker reports the start and the end of each call
+// from its last heartbeat on. Only if it falls silent again, within a call, does that call hang.
+import type { Outcome } from "./evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
-import type { Language } from "./functions.ts";
+import type { Language, Task } from "./functions.ts";
 import { loadInterpreter } from "./python-files.ts";
-import type { Report, Result } from "./worker.ts";
+import type { Progress, Report } from "./worker.ts";
 
 export interface Attempt {
+	readonly task: Task;
 	readonly code: string;
 	readonly language: Language;
 }
 
-/** Why there is no result. `line` and `message` are null if they could not be determined. */
-export type Failure =
-	| { readonly type: "load-error"; readonly reason: string; readonly line: number | null }
-	| { readonly type: "hang"; readonly message: Message | null };
-
 interface Run {
 	readonly attempt: Attempt;
-	/** In a second run, the number of the call from which the worker reports each message; null in a first run. */
+	/** In a second run, the number of the first call that the worker reports; null in a first run. */
 	readonly traceFrom: number | null;
-	/** How often the function had been called at the last heartbeat. */
+	/** When the student's code began to run; null while the worker or Python is starting. */
+	startedAt: number | null;
+	/** How often the code had been called at the last heartbeat. */
 	calls: number;
-	lastMessage: Message | null;
+	/** The call that has started and not ended, in a second run. */
+	openCall: Extract<Progress, { readonly type: "calling" }> | null;
 }
 
-type OutcomeListener = (outcome: Result | Failure, attempt: Attempt) => void;
+/** A run of outdated code is abandoned after this time. Not earlier, since Python must start again. */
+const MAX_OUTDATED_RUN_MS = 6_000;
+
+type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
 
 export class Runner {
 	readonly #onOutcome: OutcomeListener;
 	readonly #worker = new FunctionWorker({
 		onReport: (report) => void this.#handleReport(report),
-		onHang: () => this.#handleHang(),
-		onCrash: (reason) => this.#finish({ type: "load-error", reason, line: null }),
+		onSilence: () => this.#handleSilence(),
+		onCrash: (reason) => this.#finish({ type: "page-error", reason }),
 	});
 	#current: Run | null = null;
 	/** A newer version, which waits for the current run to end. */
@@ -56,33 +59,50 @@ export class Runner {
 	}
 
 	async #start(attempt: Attempt, traceFrom: number | null): Promise<void> {
-		this.#current = { attempt, traceFrom, calls: 0, lastMessage: null };
+		const run: Run = { attempt, traceFrom, startedAt: null, calls: 0, openCall: null };
+		this.#current = run;
 		this.#waiting = null;
 		try {
 			const python = await loadInterpreter(attempt.language);
-			if (this.#current?.attempt === attempt) this.#worker.send({ type: "try", source: { code: attempt.code, python }, traceFrom });
+			if (this.#current === run) this.#worker.send({ type: "try", task: attempt.task, source: { code: attempt.code, python }, traceFrom });
 		} catch (error) {
-			this.#finish({ type: "load-error", reason: (error as Error).message, line: null });
+			this.#finish({ type: "page-error", reason: (error as Error).message });
 		}
 	}
 
 	async #handleReport(report: Report): Promise<void> {
 		const run = this.#current;
-		if (run === null) return;
-		if (report.type === "heartbeat") run.calls = report.calls;
-		else if (report.type === "calling") run.lastMessage = report.message;
-		else if (report.type === "result") this.#finish(report);
-		else if (report.type === "load-error")
-			this.#finish({ ...report, line: (report.isSyntaxError ? await findSyntaxErrorLine(run.attempt.code) : null) ?? report.line });
+		if (run === null || report.type === "events") return;
+		if (report.type === "heartbeat") this.#handleHeartbeat(run, report.calls);
+		else if (report.type === "calling") run.openCall = report;
+		else if (report.type === "returned") run.openCall = null;
+		// Python stops a long call itself. That too may be due to a busy device.
+		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) void this.#start(run.attempt, run.calls);
+		else if (report.type === "load-error" && report.line === null && run.attempt.language === "js")
+			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
+		else {
+			// The next run gets a new worker, in case this one is damaged.
+			if (report.type === "page-error") this.#worker.terminate();
+			this.#finish(report);
+		}
 	}
 
-	#handleHang(): void {
-		const { attempt, traceFrom, calls, lastMessage } = this.#current!;
-		if (traceFrom === null && this.#waiting === null) void this.#start(attempt, calls);
-		else this.#finish({ type: "hang", message: lastMessage });
+	#handleHeartbeat(run: Run, calls: number): void {
+		run.calls = calls;
+		run.startedAt ??= Date.now();
+		if (this.#waiting === null || Date.now() - run.startedAt < MAX_OUTDATED_RUN_MS) return;
+		this.#worker.terminate();
+		void this.#start(this.#waiting, null);
 	}
 
-	#finish(outcome: Result | Failure): void {
+	#handleSilence(): void {
+		const { attempt, traceFrom, calls, openCall, startedAt } = this.#current!;
+		if (traceFrom === null && startedAt !== null && this.#waiting === null) void this.#start(attempt, calls);
+		else if (openCall !== null) this.#finish({ type: "hang", call: openCall.call, line: null, printed: [] });
+		else this.#finish({ type: "page-error", reason: "The simulation did not answer in time" });
+	}
+
+	#finish(outcome: Outcome): void {
 		const run = this.#current;
 		this.#current = null;
 		if (this.#waiting !== null) void this.#start(this.#waiting, null);
@@ -90,10 +110,14 @@ export class Runner {
 	}
 }
 
-/** Not all browsers report the line of a syntax error in a module, so this loads the code once more, as a classic script in a temporary worker. */
+/**
+ * Chromium does not report the line of a syntax error in a module, so this loads the code once more,
+ * as a classic script in a temporary worker. Returns null if that finds no syntax error.
+ */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
-	// If the script has no syntax error, its first statement throws. So there is always an "error" event, and the visitor's code never runs.
-	const script = `throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
+	// Without a syntax error the first statement throws. So there is always an "error" event, and the
+	// student's code never runs.
+	const script = `"use strict"; throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
 	const worker = new Worker(url);
 	const line = await new Promise<number | null>((resolve) => {

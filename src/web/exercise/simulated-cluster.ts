@@ -2,11 +2,12 @@
 // accepts the commands to start a rumour (a test broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker (rumour-network.ts).
 import { fieldsOf } from "../../http/schema.ts";
 import { linkKey, network } from "../model/network.ts";
-import { currentDrafts } from "./drafts.ts";
+import { drafts } from "./drafts.ts";
 import { FunctionWorker } from "./function-worker.ts";
-import { describeError } from "./headline.ts";
+import { describeFailure } from "./feedback.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Settings } from "./rumour-network.ts";
+import { describeInput } from "./words.ts";
 import type { Report } from "./worker.ts";
 
 export interface ClusterSettings extends Settings {
@@ -20,12 +21,17 @@ const MAX_STALE_VIEW_MS = 1_000;
 export class SimulatedCluster {
 	/** Includes the links that the visitor has cut since the start. */
 	settings: ClusterSettings;
-	/** What is wrong with the visitor's function; "" if nothing is. */
+	/** What is wrong, with the visitor's function or with the page; "" if nothing is. */
 	error = "";
 	readonly #worker = new FunctionWorker({
 		onReport: (report) => this.#handleReport(report),
-		onHang: () => this.#fail("it does not return, so the nodes have stopped"),
-		onCrash: (reason) => this.#fail(reason),
+		onSilence: () =>
+			this.#fail(
+				this.settings.usesVisitorsFunction
+					? "The nodes have stopped: either your function does not return, or this device is too busy."
+					: "The nodes have stopped, because this device is too busy.",
+			),
+		onCrash: (reason) => this.#fail(describeFailure({ type: "page-error", reason })),
 	});
 	#phase: "starting" | "running" | "ended" = "starting";
 	readonly #clearViewTimer = setTimeout(() => network.apply("nodes", []), MAX_STALE_VIEW_MS);
@@ -34,7 +40,7 @@ export class SimulatedCluster {
 
 	constructor(settings: ClusterSettings) {
 		this.settings = settings;
-		this.#start().catch((error: Error) => this.#fail(error.message));
+		this.#start().catch((error: Error) => this.#fail(describeFailure({ type: "page-error", reason: error.message })));
 	}
 
 	/** Handles NODE/rumour, cluster/cut/A/B and cluster/mend/A/B (which restores the link), like a POST to a real cluster. */
@@ -59,8 +65,9 @@ export class SimulatedCluster {
 	}
 
 	async #start(): Promise<void> {
-		const { language, ...codes } = currentDrafts();
-		const source = this.settings.usesVisitorsFunction ? { code: codes[language], python: await loadInterpreter(language) } : null;
+		const source = this.settings.usesVisitorsFunction
+			? { code: drafts.code("exercise"), python: await loadInterpreter(drafts.language) }
+			: null;
 		// The visitor may have left this network while Python was loading.
 		if (this.#phase === "ended") return;
 		this.#phase = "running";
@@ -68,10 +75,11 @@ export class SimulatedCluster {
 	}
 
 	#handleReport(report: Report): void {
-		if (report.type === "load-error") this.#fail(report.reason);
+		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error") this.#fail(describeFailure(report));
 		if (report.type !== "events") return;
 		clearTimeout(this.#clearViewTimer);
-		this.error = report.errors[0] === undefined ? "" : describeError(report.errors[0]);
+		const { failed } = report;
+		this.error = failed === null ? "" : `Your function fails when ${describeInput(failed)}: ${failed.error!.reason}`;
 		for (const [event, data] of report.events) {
 			network.apply(event, data);
 			if (event !== "rumour") continue;

@@ -1,18 +1,24 @@
-// A Trace records one run of the exercise's network (base-network.ts), so that the page can play it back and summarise it.
-// Nodes are numbered from 0, and times are virtual milliseconds.
+// A Trace records one run of a simulated network (base-network.ts, challenge-network.ts), so that
+// the page can play it back and look inside its nodes. Nodes are numbered from 0, and times are
+// virtual milliseconds. Each list is in the order of time.
+import type { Message } from "../../protocol/respond.ts";
 
 /** The id of node 0. */
 export const FIRST_ID = 5_001;
+/** The size of the exercise's network. */
 export const NODE_COUNT = 12;
-/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
-export const DURATION_MS = 45_000;
 
 export interface Trace {
-	/** In the order in which they were sent. */
-	readonly messages: readonly Transmission[];
-	readonly peerChanges: readonly PeerChange[];
-	/** An entry for each change of a node's largest prime, or of the finder that the node credits with it. */
-	readonly largestPrimes: readonly LargestPrime[];
+	readonly nodeCount: number;
+	readonly durationMs: number;
+	readonly messages: Transmission[];
+	readonly peerChanges: PeerChange[];
+	/** Each time that the student's function marked a peer as alive. */
+	readonly contacts: PeerEvent[];
+	/** Each change of a node's largest prime, or of the finder that the node credits with it. */
+	readonly largestPrimes: LargestPrime[];
+	readonly printed: PrintedLine[];
+	readonly outages: Outage[];
 	/** When the run was aborted because the nodes sent too many messages; null if it was not. */
 	readonly floodedAt: number | null;
 }
@@ -22,32 +28,55 @@ export interface Transmission {
 	readonly arrivesAt: number;
 	readonly from: number;
 	readonly to: number;
-	readonly type: "PING" | "PONG" | "PRIME";
-	/** The node that created the message: the finder of a PRIME. */
-	readonly originator: number;
-	/** 0 for PING and PONG. */
-	readonly exponent: number;
+	readonly message: Message;
+	readonly isLost: boolean;
+}
+
+interface NodeEvent {
+	readonly at: number;
+	readonly node: number;
+}
+
+interface PeerEvent extends NodeEvent {
+	readonly peer: number;
 }
 
 /** A node added a peer to its list, or removed it. */
-export interface PeerChange {
-	readonly at: number;
-	readonly node: number;
-	readonly peer: number;
+interface PeerChange extends PeerEvent {
 	readonly isAdded: boolean;
 }
 
-export interface LargestPrime {
-	readonly at: number;
-	readonly node: number;
+interface LargestPrime extends NodeEvent {
 	readonly exponent: number;
 	readonly finder: number;
+}
+
+interface PrintedLine extends NodeEvent {
+	readonly text: string;
+}
+
+/** All links of a node are down. */
+interface Outage extends NodeEvent {
+	readonly until: number;
+}
+
+export function emptyTrace(nodeCount: number, durationMs: number): Trace {
+	return {
+		nodeCount,
+		durationMs,
+		messages: [],
+		peerChanges: [],
+		contacts: [],
+		largestPrimes: [],
+		printed: [],
+		outages: [],
+		floodedAt: null,
+	};
 }
 
 /** How far one prime spread. */
 export interface PrimeSpread {
 	readonly at: number;
-	readonly finder: number;
 	/** How many nodes it was sent to, not counting the finder. */
 	readonly reached: number;
 	readonly messages: number;
@@ -55,20 +84,60 @@ export interface PrimeSpread {
 
 /** In the order in which the primes were found. */
 export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
-	const primes = messages.filter(({ type }) => type === "PRIME");
-	return [...Map.groupBy(primes, ({ originator, exponent }) => `${originator} ${exponent}`).values()].map((copies) => {
-		const { sentAt: at, originator: finder } = copies[0]!;
+	const primes = messages.filter(({ message }) => message.msg_type === "PRIME");
+	return [...Map.groupBy(primes, ({ message }) => `${message.msg_originator} ${message.data}`).values()].map((copies) => {
 		const reached = new Set(copies.map(({ to }) => to));
-		reached.delete(finder);
-		return { at, finder, reached: reached.size, messages: copies.length };
+		reached.delete(copies[0]!.message.msg_originator - FIRST_ID);
+		return { at: copies[0]!.sentAt, reached: reached.size, messages: copies.length };
 	});
 }
 
-/** How many nodes have at least one peer, after each change. */
-export function connectedCounts({ peerChanges }: Trace): { readonly at: number; readonly count: number }[] {
-	const peerCounts = Array.from({ length: NODE_COUNT }, () => 0);
-	return peerChanges.map(({ at, node, isAdded }) => {
-		peerCounts[node]! += isAdded ? 1 : -1;
-		return { at, count: peerCounts.filter((count) => count > 0).length };
-	});
+/** How many nodes have at least one peer at the end. */
+export function connectedCount({ peerChanges, nodeCount }: Trace): number {
+	const peerCounts = Array.from({ length: nodeCount }, () => 0);
+	for (const { node, isAdded } of peerChanges) peerCounts[node]! += isAdded ? 1 : -1;
+	return peerCounts.filter((count) => count > 0).length;
+}
+
+export interface NodeView {
+	/** `silentMs` is the time since the node added the peer, or last marked it as alive. */
+	readonly peers: readonly { readonly peer: number; readonly silentMs: number }[];
+	readonly largest: Pick<LargestPrime, "exponent" | "finder">;
+	/** What it has sent, received and printed, the latest first. */
+	readonly log: readonly LogEntry[];
+}
+
+export type LogEntry =
+	| { readonly at: number; readonly kind: "printed"; readonly text: string }
+	| { readonly at: number; readonly kind: "sent" | "lost" | "received" | "duplicate"; readonly peer: number; readonly message: Message };
+
+/** The inside of a node at this time. */
+export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
+	const own = <Event extends NodeEvent>(events: readonly Event[]) => events.filter((event) => event.node === node && event.at <= time);
+	const lastHeard = new Map<number, number>();
+	for (const { peer, at, isAdded } of own(trace.peerChanges))
+		if (isAdded) lastHeard.set(peer, at);
+		else lastHeard.delete(peer);
+	for (const { peer, at } of own(trace.contacts)) if (lastHeard.has(peer)) lastHeard.set(peer, Math.max(at, lastHeard.get(peer)!));
+
+	const seen = new Set<string>();
+	const arrived = trace.messages.filter(({ to, arrivesAt, isLost }) => to === node && arrivesAt <= time && !isLost);
+	const received = arrived
+		.sort((a, b) => a.arrivesAt - b.arrivesAt)
+		.map(({ arrivesAt: at, from: peer, message }): LogEntry => {
+			const key = `${message.msg_originator} ${message.msg_id} ${message.data}`;
+			const kind = seen.has(key) ? "duplicate" : "received";
+			seen.add(key);
+			return { at, kind, peer, message };
+		});
+	const printed = own(trace.printed).map(({ at, text }): LogEntry => ({ at, kind: "printed", text }));
+	const sent = trace.messages
+		.filter(({ from, sentAt }) => from === node && sentAt <= time)
+		.map(({ sentAt: at, to: peer, message, isLost }): LogEntry => ({ at, kind: isLost ? "lost" : "sent", peer, message }));
+	return {
+		peers: [...lastHeard].map(([peer, at]) => ({ peer, silentMs: time - at })),
+		largest: own(trace.largestPrimes).at(-1) ?? { exponent: 2, finder: node },
+		// The times of printed lines were in seconds in between, so they have rounding errors.
+		log: [...received, ...printed, ...sent].sort((a, b) => Math.round(a.at - b.at)).toReversed(),
+	};
 }

@@ -5,7 +5,7 @@ import { type CheckId, TRIALS } from "../../../src/lab/judge/checks.ts";
 import { answering } from "../../../src/lab/judge/levels/messages.ts";
 import * as peers from "../../../src/lab/judge/levels/peers.ts";
 import { catchingUp, gossiping, handingOver } from "../../../src/lab/judge/levels/primes.ts";
-import { judgeFunction } from "../../../src/lab/judge/simulated.ts";
+import { judgeFunction } from "./simulated.ts";
 import type { Action, Message, Respond, State } from "../../../src/protocol/respond.ts";
 import solution from "./solutions/respond.ts";
 

@@ -1,17 +1,18 @@
 // Runs the judge's test scenarios (levels/) in virtual time, to test a respond function instead of a whole program. A respond function is the user's
 // replacement for a node's message handler, so the nodes under test are simulated nodes of gimps-node that call it.
-// This needs no sockets, processes or files, so it also runs in the browser, and it does not wait for real timeouts.
-import type { Respond } from "../../protocol/respond.ts";
-import { PRIME_TTL } from "../../protocol/base/limits.ts";
-import { TIMING } from "../../protocol/base/routines.ts";
-import { parseMessage } from "../../protocol/messages/parse.ts";
-import { Clock } from "../../simulation/clock.ts";
-import { type Host, Connections } from "../../simulation/connections.ts";
-import { SimulatedNode } from "../../simulation/network.ts";
-import { SeededRandom } from "../../simulation/random.ts";
-import type { CheckId } from "./checks.ts";
-import type { Connection, TrialDependencies } from "./dependencies.ts";
-import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_TIMEOUT_MS } from "./trial.ts";
+// This needs no sockets or processes, and it does not wait for real timeouts.
+import { setImmediate } from "node:timers/promises";
+import type { Respond } from "../../../src/protocol/respond.ts";
+import { PRIME_TTL } from "../../../src/protocol/base/limits.ts";
+import { TIMING } from "../../../src/protocol/base/routines.ts";
+import { parseMessage } from "../../../src/protocol/messages/parse.ts";
+import { Clock } from "../../../src/simulation/clock.ts";
+import { type Host, Connections } from "../../../src/simulation/connections.ts";
+import { SimulatedNode } from "../../../src/simulation/network.ts";
+import { SeededRandom } from "../../../src/simulation/random.ts";
+import type { CheckId } from "../../../src/lab/judge/checks.ts";
+import type { Connection, TrialDependencies } from "../../../src/lab/judge/dependencies.ts";
+import { NotReached, type Outcome, PORTS_PER_TRIAL, type Scenario, Trial, TRIAL_TIMEOUT_MS } from "../../../src/lab/judge/trial.ts";
 
 const HOST = "127.0.0.1";
 const FIRST_PORT = 20_000;
@@ -66,17 +67,11 @@ async function runClockUntil(clock: Clock, work: Promise<unknown>): Promise<void
 	const state = { isFinished: false };
 	const finish = (): void => void (state.isFinished = true);
 	work.then(finish, finish);
-	const { port1, port2 } = new MessageChannel();
-	port1.start();
 	while (!state.isFinished && clock.now < TRIAL_TIMEOUT_MS) {
-		// Lets all pending promise callbacks run before the next event. Posting a message does this like setImmediate(), which browsers lack.
-		await new Promise((resolve) => {
-			port1.addEventListener("message", resolve, { once: true });
-			port2.postMessage(null);
-		});
+		// Lets all pending promise callbacks run before the next event.
+		await setImmediate();
 		if (!clock.step()) break;
 	}
-	port1.close();
 	if (state.isFinished) await work;
 }
 

@@ -1,0 +1,133 @@
+// Simulates the network of the challenge (challenge.ts) in virtual time, and scores the run.
+//
+// Equal behaviour gives an equal score, in whatever language or order the messages are sent: each
+// direction of a link has a random generator of its own for its losses, and each node has one for
+// the student's draws.
+import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
+import { Clock } from "../../simulation/clock.ts";
+import { SeededRandom } from "../../simulation/random.ts";
+import { CHALLENGE, type Score } from "./challenge.ts";
+import { ModelNode } from "./model-node.ts";
+import type { Program } from "./program.ts";
+import { emptyTrace, FIRST_ID, type Trace } from "./trace.ts";
+
+/** Slow enough for the student to see a message travel. */
+const DELAY_RANGE_MS = [200, 600] as const;
+/** The run ends after this many messages, which is twice what flooding needs. */
+const MAX_MESSAGES = 16_000;
+/** Enough for a function from the exercise, which lowers it, to reach every node. */
+const TTL = 10;
+
+interface Link {
+	readonly delayMs: number;
+	readonly losses: SeededRandom;
+}
+
+/** `seed` chooses the network. The page always uses the same one, so that scores are comparable. */
+export function runChallenge(program: Program, seed = 1): { readonly trace: Trace; readonly score: Score } {
+	const { nodes: nodeCount, primes, roundMs, tickMs } = CHALLENGE;
+	const clock = new Clock();
+	const random = new SeededRandom(seed);
+	const trace = emptyTrace(nodeCount, primes.length * roundMs);
+	const respond = program.recordedIn(trace);
+	const links = randomLinks(random);
+	const counts = { draws: 0, news: 0, passedOn: 0, ticks: 0, busyTicks: 0, drawsForNews: 0 };
+	const nodes = links.map((own, node) => {
+		const draws = new SeededRandom(random.integer(0, 2 ** 32 - 1));
+		const draw = (): number => {
+			counts.draws++;
+			return draws.next();
+		};
+		for (const peer of own.keys()) trace.peerChanges.push({ at: 0, node, peer, isAdded: true });
+		const peers = [...own.keys()].map((peer) => FIRST_ID + peer);
+		return new ModelNode(FIRST_ID + node, peers, 0, draw);
+	});
+	/** The primes that each node has found or received. It cannot pass on or accept any other. */
+	const known = nodes.map(() => new Set<number | null>([null, 2]));
+	const isFlooded = (): boolean => trace.messages.length >= MAX_MESSAGES;
+	const isOffline = (node: number): boolean => trace.outages.some((outage) => outage.node === node && clock.now < outage.until);
+
+	const send = (from: number, to: number, sent: Message): void => {
+		if (isFlooded() || nodes[to] === undefined) return;
+		const link = links[from]!.get(to);
+		const message = { ...sent, msg_forwarder: FIRST_ID + from };
+		const arrivesAt = clock.now + (link?.delayMs ?? DELAY_RANGE_MS[1]);
+		const isDropped = link === undefined || link.losses.happens(CHALLENGE.lossRate);
+		const isLost = isDropped || isOffline(from) || isOffline(to) || !known[from]!.has(message.data);
+		trace.messages.push({ sentAt: clock.now, arrivesAt, from, to, message, isLost });
+		if (!isLost) clock.at(arrivesAt, () => receive(to, message));
+	};
+	/** Returns the number of messages. */
+	const sendAll = (node: number, actions: readonly (Action | RoutineAction)[]): number => {
+		const before = trace.messages.length;
+		for (const action of actions) if (action.do === "send") for (const to of action.to) send(node, to - FIRST_ID, action.message);
+		return trace.messages.length - before;
+	};
+	const noteLargest = (node: number): void => {
+		const { exponent, finder } = nodes[node]!.largest;
+		trace.largestPrimes.push({ at: clock.now, node, exponent, finder: finder - FIRST_ID });
+	};
+	const receive = (node: number, message: Message): void => {
+		const model = nodes[node]!;
+		const [before, drawsBefore, now] = [model.largest, counts.draws, clock.now / 1_000];
+		known[node]!.add(message.data);
+		const actions = respond(model.state(now), message).filter((action) => action.do !== "believe" || known[node]!.has(action.exponent));
+		model.perform(actions, message, now);
+		const sent = sendAll(node, actions);
+		if (model.largest.exponent === before.exponent) return;
+		noteLargest(node);
+		counts.news++;
+		counts.passedOn += sent;
+		counts.drawsForNews += counts.draws - drawsBefore;
+	};
+	const tick = (node: number): void => {
+		counts.ticks++;
+		if (sendAll(node, respond.routines?.tick?.(nodes[node]!.state(clock.now / 1_000)) ?? []) > 0) counts.busyTicks++;
+		clock.after(tickMs, () => tick(node));
+	};
+	/** As in the exercise, the finder tells all its peers. */
+	const find = (node: number, exponent: number, msg_id: number): void => {
+		const id = FIRST_ID + node;
+		nodes[node]!.largest = { exponent, finder: id };
+		known[node]!.add(exponent);
+		noteLargest(node);
+		const message = { msg_type: "PRIME", msg_id, msg_forwarder: id, msg_originator: id, ttl: TTL, data: exponent } as const;
+		for (const peer of links[node]!.keys()) send(node, peer, message);
+	};
+
+	for (const node of nodes.keys()) clock.after(random.between(0, tickMs), () => tick(node));
+	const reached = primes.map((exponent, round) => {
+		if (isFlooded()) return 0;
+		const [finder, ...offline] = shuffled([...nodes.keys()], random).slice(0, 1 + CHALLENGE.offlineNodes);
+		for (const node of offline) trace.outages.push({ at: clock.now, node, until: clock.now + CHALLENGE.offlineMs });
+		find(finder!, exponent, round + 1);
+		while (!isFlooded() && clock.now < (round + 1) * roundMs) clock.runUntil(clock.now + DELAY_RANGE_MS[0]);
+		return nodes.filter(({ largest }) => largest.exponent === exponent).length;
+	});
+	const score = {
+		reached,
+		messagesPerPrime: Math.ceil(trace.messages.length / primes.length),
+		fanOut: counts.passedOn / Math.max(1, counts.news),
+		isRandom: counts.drawsForNews > 0,
+		busyTicks: counts.busyTicks / Math.max(1, counts.ticks),
+	};
+	return { trace: { ...trace, floodedAt: isFlooded() ? clock.now : null }, score };
+}
+
+/** A random graph in which each node has about CHALLENGE.peers peers, listed in ascending order. */
+function randomLinks(random: SeededRandom): Map<number, Link>[] {
+	const links = Array.from({ length: CHALLENGE.nodes }, () => new Map<number, Link>());
+	const newLink = (): Link => ({ delayMs: random.between(...DELAY_RANGE_MS), losses: new SeededRandom(random.integer(0, 2 ** 32 - 1)) });
+	for (const a of links.keys())
+		for (let b = 0; b < a; b++) {
+			if (!random.happens(CHALLENGE.peers / (CHALLENGE.nodes - 1))) continue;
+			links[a]!.set(b, newLink());
+			links[b]!.set(a, newLink());
+		}
+	return links;
+}
+
+function shuffled(items: readonly number[], random: SeededRandom): number[] {
+	const keyed = items.map((item) => ({ item, key: random.next() }));
+	return keyed.sort((a, b) => a.key - b.key).map(({ item }) => item);
+}

@@ -1,0 +1,96 @@
+// What the student has achieved: the rules of the exercise or the targets of the challenge, ticked
+// off. The panel of feedback (panel.tsx) explains the one that is marked as failing.
+import type { ComponentChildren } from "preact";
+import { useClipboard } from "../common/clipboard.ts";
+import { formatInt } from "../common/format.ts";
+import { type Score, TARGETS } from "./challenge.ts";
+import type { Language } from "./functions.ts";
+import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "./rules.ts";
+
+interface RulesProps {
+	/** null while there is no result. */
+	readonly statuses: Statuses | null;
+	readonly onHardMode: () => void;
+}
+
+export function Rules({ statuses, onHardMode }: RulesProps) {
+	const current = statuses && firstFailing(statuses);
+	const item = ({ id, text, isOurs, routine }: Rule) => (
+		<Item key={id} isMet={statuses?.[id] === "holds"} isCurrent={id === current?.id}>
+			{isOurs && <b title="This rule is not in the original exercise.">Ours: </b>}
+			{routine !== undefined && <code>{routine}: </code>}
+			{text}
+		</Item>
+	);
+	const written = HARD_RULES.filter(({ id }) => statuses !== null && statuses[id] !== "absent");
+	return (
+		<>
+			<fieldset class="rules">
+				<legend>Rules</legend>
+				{RULES.map(item)}
+			</fieldset>
+			<fieldset class="rules">
+				<legend>Hard mode</legend>
+				{written.map(item)}
+				{written.length < HARD_RULES.length && (
+					<p class="soft">
+						The page runs the routines that you have not written.{" "}
+						<button disabled={statuses === null} onClick={onHardMode}>
+							Write them myself
+						</button>
+					</p>
+				)}
+			</fieldset>
+		</>
+	);
+}
+
+export function Targets({ score, best }: { readonly score: Score | null; readonly best: number | null }) {
+	const current = score && TARGETS.find(({ isMet }) => !isMet(score));
+	return (
+		<fieldset class="rules">
+			<legend>Targets</legend>
+			{TARGETS.map((target) => (
+				<Item key={target.text} isMet={score !== null && target.isMet(score)} isCurrent={target === current}>
+					{target.text}
+				</Item>
+			))}
+			{best !== null && <p class="soft">{`Your best score: all nodes with ${formatInt(best)} messages per prime.`}</p>}
+		</fieldset>
+	);
+}
+
+interface ItemProps {
+	readonly isMet: boolean;
+	readonly isCurrent: boolean;
+	readonly children: ComponentChildren;
+}
+
+function Item({ isMet, isCurrent, children }: ItemProps) {
+	const unmet = isCurrent ? "fails" : "waits";
+	return (
+		<label class={isMet ? "holds" : unmet}>
+			<input type="checkbox" checked={isMet} aria-readonly="true" onClick={(event) => event.preventDefault()} />
+			<span>{children}</span>
+		</label>
+	);
+}
+
+/** Explains how to run a real node with the function. */
+export function SaveFunction({ code, language }: { readonly code: string; readonly language: Language }) {
+	const { isCopied, copy } = useClipboard();
+	const file = `respond.${language}`;
+	const dataUrl = `data:text/plain,${encodeURIComponent(code)}`;
+	return (
+		<>
+			<p>
+				It works in real nodes, too. <a href={dataUrl} download={file}>{`Save it as ${file}`}</a>, or{" "}
+				<button class="plain" onClick={() => copy(code)}>
+					{isCopied ? "copied" : "copy it"}
+				</button>
+				, and join the network of <code>npm start</code>:
+			</p>
+			<code>{`node bin/gimps-node.js --port 5050 --peers 5001 --respond ${file}`}</code>
+		</>
+	);
+}

@@ -1,0 +1,43 @@
+// What the page knows of a visitor's code once it is loaded (load-function.ts), in either language:
+// its functions, what it prints, and where its errors are.
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+
+export interface LoadedFunction {
+	readonly respond: UserRespond;
+	/** Returns the lines that the code has printed since the last call of this function. */
+	readonly takePrinted: () => string[];
+}
+
+/** The names of the code in stack traces. */
+export const PYTHON_FILE = "respond.py";
+export const JAVASCRIPT_FILE = "respond.js";
+/** A loop that prints must not fill the memory. Further lines are dropped. */
+const MAX_PRINTED_LINES = 100;
+const MAX_LINE_LENGTH = 1_000;
+
+const printed: string[] = [];
+export const takePrinted = (): string[] => printed.splice(0);
+
+/** Whether the code was stopped because it did not end. Only Python can do that without ending the worker. */
+export function isTimeout(error: unknown): boolean {
+	return error instanceof Error && error.name === "TimeoutError";
+}
+
+/** Returns the first line number in this file that the stack trace mentions; null if there is none. */
+function lineInStack(stack: string, file: string): number | null {
+	const line = stack.split(`${file}:`)[1]?.match(/^\d+/)?.[0];
+	return line === undefined ? null : Number(line);
+}
+
+/** The line of the visitor's code at which loading or a call failed; null if the browser does not tell. */
+export function lineOfError(error: unknown): number | null {
+	if (!(error instanceof Error)) return null;
+	const { stack = "", lineNumber, line } = error as Error & { readonly lineNumber?: number; readonly line?: number };
+	// A syntax error has no stack. Firefox and WebKit give its line in a property of their own.
+	const syntaxLine = error instanceof SyntaxError ? (lineNumber ?? line) : undefined;
+	return lineInStack(stack, PYTHON_FILE) ?? lineInStack(stack, JAVASCRIPT_FILE) ?? syntaxLine ?? null;
+}
+
+export function print(line: string): void {
+	if (printed.length < MAX_PRINTED_LINES) printed.push(line.slice(0, MAX_LINE_LENGTH));
+}

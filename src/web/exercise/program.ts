@@ -1,0 +1,100 @@
+// The student's loaded file, as the simulations call it. A call never throws: its actions, its error
+// and what it printed are recorded, and after an error it counts as having done nothing.
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
+import { type Call, wrapCalls } from "../../protocol/valid-actions.ts";
+import { isTimeout, lineOfError, type LoadedFunction } from "./loaded-function.ts";
+import { FIRST_ID, type Trace } from "./trace.ts";
+
+/** What a call was given. */
+export interface CallInput {
+	readonly name: Call["name"];
+	readonly node: number;
+	readonly message: Message | null;
+}
+
+export interface CallRecord extends CallInput {
+	readonly actions: readonly (Action | RoutineAction)[];
+	readonly printed: readonly string[];
+	readonly error: CodeError | null;
+}
+
+export interface CodeError {
+	readonly reason: string;
+	readonly line: number | null;
+}
+
+/** Is told when the student's code starts and ends. `onCall` may throw, which fails the call. */
+export interface CallObserver {
+	/** null: the file is being loaded. */
+	readonly onCall: (call: CallInput | null) => void;
+	readonly onReturn: () => void;
+}
+
+/** Bounds the size of a trace. */
+const MAX_PRINTED_LINES = 20_000;
+
+export class Program {
+	/** The latest call. */
+	last: CallRecord | null = null;
+	firstFailed: CallRecord | null = null;
+	/** The call that Python stopped because it did not end. The file is not called after that. */
+	timedOut: CallRecord | null = null;
+	respond: UserRespond;
+	readonly #observer: CallObserver;
+	#loaded: LoadedFunction;
+
+	constructor(loaded: LoadedFunction, observer: CallObserver) {
+		this.#observer = observer;
+		this.#loaded = loaded;
+		this.respond = this.#wrap(() => {});
+	}
+
+	/** Continues with a new copy of the file, whose variables are as new. */
+	async restart(load: () => Promise<LoadedFunction>): Promise<void> {
+		if (this.timedOut !== null) return;
+		this.#observer.onCall(null);
+		this.#loaded = await load();
+		this.#observer.onReturn();
+		this.#loaded.takePrinted();
+		this.respond = this.#wrap(() => {});
+	}
+
+	/** Like `respond`, but adds to the trace what each call prints, and whom it marks as alive. */
+	recordedIn({ printed, contacts }: Trace): UserRespond {
+		return this.#wrap((record, { state }) => {
+			const event = { at: state.now * 1_000, node: state.id - FIRST_ID };
+			if (printed.length < MAX_PRINTED_LINES) for (const text of record.printed) printed.push({ ...event, text });
+			for (const action of record.actions) if (action.do === "hear") contacts.push({ ...event, peer: action.peer - FIRST_ID });
+		});
+	}
+
+	#wrap(onRecord: (record: CallRecord, call: Call) => void): UserRespond {
+		return wrapCalls(this.#loaded.respond, (call, run) => {
+			if (this.timedOut !== null) return [];
+			const input = { name: call.name, node: call.state.id, message: call.message };
+			let actions: ReturnType<typeof run> = [];
+			let thrown: { readonly error: unknown } | undefined;
+			try {
+				this.#observer.onCall(input);
+				actions = run();
+			} catch (error) {
+				thrown = { error };
+			}
+			this.#observer.onReturn();
+			const error = thrown === undefined ? null : codeErrorOf(thrown.error);
+			this.last = { ...input, actions: actions as CallRecord["actions"], printed: this.#loaded.takePrinted(), error };
+			if (error !== null) this.firstFailed ??= this.last;
+			if (isTimeout(thrown?.error)) this.timedOut = this.last;
+			onRecord(this.last, call);
+			return actions;
+		});
+	}
+}
+
+export function codeErrorOf(error: unknown): CodeError {
+	if (!(error instanceof Error)) return { reason: String(error), line: null };
+	// Python's messages begin with the name of the exception already.
+	const isBuiltIn = [SyntaxError, TypeError, ReferenceError, RangeError].some((type) => error instanceof type);
+	return { reason: isBuiltIn ? `${error.name}: ${error.message}` : error.message, line: lineOfError(error) };
+}

@@ -1,0 +1,54 @@
+// Puts calls of the student's function into words, with the names that the picture gives the nodes.
+import { defaultName } from "../../common/node-names.ts";
+import type { Message } from "../../protocol/respond.ts";
+import type { CallInput, CallRecord } from "./program.ts";
+import { FIRST_ID } from "./trace.ts";
+
+/** The largest simulated network has this many nodes. */
+const MAX_NODES = 1_000;
+/** Longer lists of nodes are given as a count. */
+const MAX_NAMES = 5;
+
+/** A number that is no node's id, which a function may use by mistake, stays a number. */
+export function nameOf(id: number): string {
+	return id >= FIRST_ID && id < FIRST_ID + MAX_NODES ? defaultName(id) : String(id);
+}
+
+export function listOf(items: readonly (string | number)[]): string {
+	return items.length < 2 ? items.join() : `${items.slice(0, -1).join(", ")} and ${items.at(-1)!}`;
+}
+
+export function namesOf(ids: readonly number[]): string {
+	return ids.length > MAX_NAMES ? `${ids.length} nodes` : listOf(ids.map(nameOf)) || "nobody";
+}
+
+export function describeInput({ name, node, message }: CallInput): string {
+	if (message === null) return `${nameOf(node)} runs ${name}`;
+	return `${nameOf(node)} gets a ${message.msg_type} from ${nameOf(message.msg_forwarder)}`;
+}
+
+/** The fields of a message as the function sees them. Ids are followed by their names. */
+export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: Message): string[] {
+	const withName = (id: number): string => `${id} (${nameOf(id)})`;
+	const fields = [`msg_id ${msg_id}`, `msg_forwarder ${withName(msg_forwarder)}`, `msg_originator ${withName(msg_originator)}`];
+	return [...fields, `ttl ${ttl}`, ...(data === null ? [] : [`data ${data}`])];
+}
+
+/** Completes "Your function ...". */
+export function describeActions({ actions, error }: CallRecord): string {
+	if (error !== null) return "failed";
+	const alive = new Set(actions.flatMap((action) => (action.do === "hear" ? action.peer : [])));
+	const evicted = actions.flatMap((action) => (action.do === "evict" ? action.peer : []));
+	const recipients = new Map<string, number[]>();
+	const parts = alive.size > 0 ? [`marked ${namesOf([...alive])} as alive`] : [];
+	for (const action of actions) {
+		if (action.do === "remember") parts.push("remembered the message");
+		if (action.do === "believe") parts.push(`accepted ${action.exponent} as found by ${nameOf(action.sender)}`);
+		if (action.do !== "send") continue;
+		const what = `a ${action.message.msg_type} with ttl ${action.message.ttl}`;
+		recipients.set(what, [...(recipients.get(what) ?? []), ...action.to]);
+	}
+	for (const [what, to] of recipients) parts.push(`sent ${what} to ${namesOf(to)}`);
+	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
+	return parts.join("; ") || "did nothing";
+}

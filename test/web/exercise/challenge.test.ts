@@ -1,0 +1,82 @@
+// The challenge: flooding misses its targets, known techniques meet them and are named, and equal
+// behaviour has an equal score in both languages.
+import { expect, test } from "vitest";
+import { runChallenge } from "../../../src/web/exercise/challenge-network.ts";
+import { TARGETS } from "../../../src/web/exercise/challenge.ts";
+import type { ChallengeResult } from "../../../src/web/exercise/evaluate.ts";
+import { type Language, startOf } from "../../../src/web/exercise/functions.ts";
+import { Program } from "../../../src/web/exercise/program.ts";
+import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
+
+type Solution = Readonly<Record<Language, string>>;
+
+const flooding: Solution = { js: startOf("challenge", "js"), py: startOf("challenge", "py") };
+const fanOut = (count: number): Solution => ({
+	js: change(flooding.js, ["state, state.peers, find", `state, randomPeers(state, ${count}), find`]),
+	py: change(flooding.py, ['tell(STATE["peers"])', `tell(random_peers(${count}))`]),
+});
+const antiEntropy: Solution = {
+	js: change(
+		fanOut(3).js,
+		["\t}\n\treturn [];", "\t}\n\treturn message.data < state.biggest_prime ? tell(state, [message.msg_forwarder]) : [];"],
+		["tick(state) {\n\treturn [];", "tick(state) {\n\treturn tell(state, randomPeers(state, 1));"],
+	),
+	py: change(
+		fanOut(3).py,
+		["random_peers(3))", 'random_peers(3))\n    elif data < STATE["biggest_prime"]:\n        tell([msg_forwarder])'],
+		["    pass", "    tell(random_peers(1))"],
+	),
+};
+const whenOverdue: Solution = {
+	js: change(
+		antiEntropy.js,
+		["const find =", "state.memory.round = Math.floor(state.now / 30);\nconst find ="],
+		["tick(state) {", "tick(state) {\nif (state.memory.round === Math.floor(state.now / 30)) return [];"],
+	),
+	py: change(
+		antiEntropy.py,
+		["        tell(random_peers(3))", '        STATE["round"] = time.time() // 30\n        tell(random_peers(3))'],
+		["    tell(random_peers(1))", '    if STATE.get("round") != time.time() // 30: tell(random_peers(1))'],
+	),
+};
+
+test.each([
+	["flooding", flooding, 0, /only a few peers/],
+	["a random fan-out", fanOut(4), 1, /called gossip with a random fan-out[^]*In tick/],
+	["anti-entropy", antiEntropy, 2, /^Score: all 100[^]*called anti-entropy/],
+	["asking when a prime is overdue", whenOverdue, 3, /negative acknowledgement[^]*met all targets/],
+] as const)("%s", async (_, solution, targetsMet, says) => {
+	const scores = [];
+	for (const language of LANGUAGES) {
+		const { outcome, text } = await tryCode(solution[language], language, "challenge");
+		const { score } = outcome as ChallengeResult;
+		expect(TARGETS.map(({ isMet }) => isMet(score))).toEqual(TARGETS.map((__, index) => index < targetsMet));
+		expect(text).toMatch(says);
+		expect(text.includes("is called")).toBe(targetsMet > 0);
+		scores.push(score);
+	}
+	expect(scores.at(-1)).toEqual(scores[0]);
+});
+
+test("the techniques meet their targets in other networks too, so a student needs no luck", async () => {
+	for (const [index, { js }] of [fanOut(4), antiEntropy, whenOverdue].entries()) {
+		const program = new Program(await load(js, "js"), NO_OBSERVER);
+		const missed = [2, 3, 4, 5, 6].filter((seed) => !TARGETS[index]!.isMet(runChallenge(program, seed).score));
+		expect(missed).toEqual([]);
+	}
+});
+
+test("the order in which a node sends does not change the score", async () => {
+	const reversed = change(fanOut(4).js, ["randomPeers(state, 4)", "randomPeers(state, 4).reverse()"]);
+	expect((await tryCode(reversed, "js", "challenge")).text).toBe((await tryCode(fanOut(4).js, "js", "challenge")).text);
+});
+
+test("a node cannot accept a prime that it has not received", async () => {
+	const guess = 'export const respond = (state) => [{ do: "believe", exponent: 107, sender: state.id }];';
+	expect(((await tryCode(guess, "js", "challenge")).outcome as ChallengeResult).score.reached.at(-1)).toBeLessThan(30);
+});
+
+test("a function that forwards forever is stopped", async () => {
+	const { text } = await tryCode(change(flooding.js, ["message.data > state", "message.data >= state"]), "js", "challenge");
+	expect(text).toMatch(/^Stopped after 16,000 messages/);
+});

@@ -1,0 +1,204 @@
+// What the exercise's panel tells a student: its hints lead to a working network, and it names the
+// usual mistakes, in both languages.
+import { describe, expect, test } from "vitest";
+import { BLANK, COMMENT, examplesOf, type Language, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
+import { headlineOf } from "../../../src/web/exercise/headline.ts";
+import { viewOfNode } from "../../../src/web/exercise/trace.ts";
+import type { Result } from "../../../src/web/exercise/evaluate.ts";
+import { change, LANGUAGES, tryCode } from "./try-code.ts";
+
+type Change = readonly [from: string, to: string];
+type Mistake = readonly [name: string, says: RegExp, changes: Readonly<Partial<Record<Language, readonly Change[]>>>];
+
+const hardSolution = (language: Language): string => examplesOf("exercise", language).find(({ id }) => id === "hard")!.code;
+
+const JS_HEAR = 'actions.push({ do: "hear", peer: message.msg_forwarder });';
+const JS_REMEMBER = 'actions.push({ do: "remember" });';
+const PY_HEAR = "update_last_heard_from(msg_forwarder)";
+const PY_REMEMBER = "RECEIVED_MESSAGES.add((msg_originator, msg_id))";
+const jsSeenBy = (key: string, set = "(state.memory.seen ??= new Set())"): Change[] => [
+	["// Every node", "const shared = new Set(); // Every node"],
+	["state.hasSeen(message)", `message.msg_originator === state.id || ${set}.has(${key})`],
+	[JS_REMEMBER, `${set}.add(${key});`],
+];
+const pySeenBy = (key: string): Change[] => [
+	["(msg_originator, msg_id) in", `${key} in`],
+	[PY_REMEMBER, `RECEIVED_MESSAGES.add(${key})`],
+];
+const JS_PAIR = "`${message.msg_originator} ${message.msg_id}`";
+
+const MISTAKES: readonly Mistake[] = [
+	["duplicates by msg_id alone", /by msg_id alone/, { js: jsSeenBy("message.msg_id"), py: pySeenBy("msg_id") }],
+	[
+		"duplicates by the forwarder",
+		/second time[^]*differ in msg_forwarder/,
+		{ js: jsSeenBy("`${message.msg_forwarder} ${message.msg_id}`"), py: pySeenBy("(msg_forwarder, msg_id)") },
+	],
+	[
+		"duplicates by the originator alone",
+		/new message of the same node/,
+		{ js: jsSeenBy("message.msg_originator"), py: pySeenBy("msg_originator") },
+	],
+	["a Set that all nodes share", /share a Set/, { js: jsSeenBy(JS_PAIR, "shared") }],
+	["nothing remembered", /second time[^]*does not notice duplicates/, { js: [[JS_REMEMBER, ""]], py: [[PY_REMEMBER, ""]] }],
+	["remembering before the check", /every message looks like a duplicate/, { py: [[PY_HEAR, `${PY_HEAR}; ${PY_REMEMBER}`]] }],
+	[
+		"the sender marked alive after the check",
+		/second time[^]*only after the check for duplicates/,
+		{
+			js: [
+				[JS_HEAR, ""],
+				[JS_REMEMBER, JS_REMEMBER + JS_HEAR],
+			],
+			py: [
+				[PY_HEAR, ""],
+				[PY_REMEMBER, `${PY_REMEMBER}; ${PY_HEAR}`],
+			],
+		},
+	],
+	[
+		"the originator marked alive",
+		/sender is msg_forwarder, not/,
+		{ js: [["peer: message.msg_forwarder", "peer: message.msg_originator"]], py: [[PY_HEAR, "update_last_heard_from(msg_originator)"]] },
+	],
+	[
+		"credit for the forwarder",
+		/accepted 31 as found by Robinson[^]*accept 31 as found by Gillies[^]*credits the forwarder/,
+		{ js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]], py: [['"] = msg_originator', '"] = msg_forwarder']] },
+	],
+	[
+		"a smaller prime accepted",
+		/keep 61[^]*only if/,
+		{ js: [["message.data > state.biggest_prime", "true"]], py: [['data > STATE["biggest_prime"]', "True"]] },
+	],
+	["the same ttl", /does not lower the ttl/, { js: [["message.ttl - 1", "message.ttl"]], py: [["ttl - 1", "ttl"]] }],
+	["ttl 0 forwarded", /only if the ttl is above 0/, { js: [["ttl > 0", "ttl >= 0"]], py: [["ttl > 0", "ttl >= 0"]] }],
+	["ttl 1 not forwarded", /even if the copy then has ttl 0/, { js: [["ttl > 0", "ttl > 1"]], py: [["ttl > 0", "ttl > 1"]] }],
+	[
+		"a copy in its own name",
+		/names Cole as the finder/,
+		{ js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_originator: state.id"]], py: [["copy, True", "copy, False"]] },
+	],
+	["a new msg_id", /keep msg_id 7/, { js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id"]] }],
+	[
+		"an answer to a PONG",
+		/Only a PING is answered/,
+		{ js: [['=== "PING"', '!== "PRIME"']], py: [["msg_type == PING", "msg_type != PRIME"]] },
+	],
+	["a bare return", /must return a list/, { js: [["return actions;", "return;"]] }],
+	[
+		"a typing error",
+		/^Line \d+: (Reference|Name)Error.*\(on a PRIME\)\nCall: Cole gets a PRIME from Robinson/,
+		{ js: [["to: others", "to: othrs"]], py: [["peer, copy", "peer, cpy"]] },
+	],
+	["a PING with a ttl", /^Hard mode[^]*give the PING ttl 0/, { js: [["ttl: 0", "ttl: 1"]], py: [['PING, "ttl": 0', 'PING, "ttl": 1']] }],
+	["milliseconds", /^Hard mode[^]*in seconds/, { js: [["] > 10", "] > 10000"]], py: [["heard > 10", "heard > 10000"]] }],
+	[
+		"eviction after 5 s",
+		/evicted Riesel and Hurwitz[^]*evict only Riesel/,
+		{ js: [["] > 10", "] > 5"]], py: [["heard > 10", "heard > 5"]] },
+	],
+	["deleting in a loop", /Loop over a copy/, { py: [['list(STATE["peers"].items())', 'STATE["peers"].items()']] }],
+	["a routine that is not exported", /Write "export"/, { js: [["export function evict", "function evict"]] }],
+];
+
+/** What a student puts into the blanks, in the order in which the hints lead to them. */
+const ANSWERS: Readonly<Record<Language, readonly string[]>> = {
+	js: ["state.id", "message.msg_forwarder", "message.msg_originator", "message.msg_originator", "message.ttl - 1"],
+	py: ["msg_forwarder", "msg_originator", "msg_originator", "ttl - 1"],
+};
+
+describe.each(LANGUAGES)("%s", (language) => {
+	test("the first panel shows one call, with the names of the picture", async () => {
+		const { text, outcome } = await tryCode(startOf("exercise", language), language);
+		expect(text.split("\n")).toEqual([
+			"Next rule: The sender of any message is marked as alive.",
+			"Call: Cole gets a PING from Robinson.",
+			"Your code: did nothing.",
+			"It should: mark Robinson as alive.",
+			language === "js" ? "Remove the // in line 6." : "Remove the # in line 5.",
+		]);
+		expect(headlineOf(outcome, "exercise")[0]).toBe("They forget each other.");
+	});
+
+	test("obeying each hint to the letter leads to a network that works, and only then to our rule", async () => {
+		const lines = startOf("exercise", language).split("\n");
+		const answers = [...ANSWERS[language]];
+		for (;;) {
+			const { text, outcome } = await tryCode(lines.join("\n"), language);
+			const [, first, last = first] = /Remove the \S+ in lines? (\d+)(?: (?:to|and) (\d+))?/.exec(text) ?? [];
+			const blank = Number(/Replace ___ in line (\d+)/.exec(text)?.[1]) - 1;
+			const believes = lines.findIndex((line) => line.startsWith('\t\tactions.push({ do: "believe"'));
+			if (first !== undefined)
+				for (let line = Number(first) - 1; line < Number(last); line++) lines[line] = lines[line]!.replace(COMMENT[language], "");
+			else if (blank >= 0) lines[blank] = lines[blank]!.replace(BLANK, answers.shift()!);
+			else if (text.includes("only if message.data > state.biggest_prime"))
+				lines[believes] = `if (message.data > state.biggest_prime) ${lines[believes]!}`;
+			else {
+				expect(text).toMatch(/^Your network works. One more rule, of our own/);
+				expect(headlineOf(outcome, "exercise")[0]).toBe("Your function runs a network of 12.");
+				break;
+			}
+		}
+		expect(answers).toEqual([]);
+	});
+
+	test("the steps that the panel offers lead to the solution, and then to hard mode", async () => {
+		let code = startOf("exercise", language);
+		let { feedback } = await tryCode(code, language);
+		while (feedback.offer?.type === "step") ({ feedback } = await tryCode((code = feedback.offer.code), language));
+		expect([code, feedback.offer]).toEqual([solutionOf(language), { type: "hard mode" }]);
+	});
+
+	test("empty routines break the rules of hard mode, and the network", async () => {
+		const { outcome, text } = await tryCode(withRoutines(solutionOf(language), language), language);
+		const { grade, trace } = outcome as Result;
+		expect(text).toMatch(/^Hard mode: Each peer gets a PING/);
+		expect(grade).toMatchObject({ level: 2, rules: [...Array.from({ length: 9 }, () => true), false, false, false] });
+		expect(trace.messages.filter(({ message }) => message.msg_type === "PING")).toEqual([]);
+	});
+
+	test("correct routines lead to the challenge, and one can look inside their nodes", async () => {
+		const { outcome, feedback } = await tryCode(hardSolution(language), language);
+		const { grade, trace } = outcome as Result;
+		expect([grade.level, grade.next, feedback.offer]).toEqual([7, "", { type: "challenge" }]);
+		const { peers, largest, log } = viewOfNode(trace, 5, 40_000);
+		expect(peers.length).toBeGreaterThan(1);
+		expect(peers.filter(({ silentMs }) => silentMs < 0 || silentMs > 11_000)).toEqual([]);
+		expect(largest.exponent).toBeGreaterThan(2);
+		expect(new Set(log.map(({ kind }) => kind))).toEqual(new Set(["sent", "received", "duplicate"]));
+	});
+
+	test.each(MISTAKES.filter(([, , changes]) => language in changes))("the panel names %s", async (_, says, changes) => {
+		expect((await tryCode(change(hardSolution(language), ...changes[language]!), language)).text).toMatch(says);
+	});
+
+	test("code in the other language is recognised", async () => {
+		const other = language === "js" ? "py" : "js";
+		const { feedback } = await tryCode(solutionOf(other), language);
+		expect([feedback.tone, feedback.offer]).toEqual(["error", { type: "move", language: other }]);
+	});
+
+	test("shows what the call printed, and keeps what each node printed", async () => {
+		const code = {
+			js: 'export function respond(state, { msg_type }) { console.log("got", msg_type); return []; }',
+			py: 'def respond(msg_type, *rest):\n    print("got", msg_type)\n',
+		}[language];
+		const { feedback, outcome } = await tryCode(code, language);
+		expect(feedback.printed).toEqual(["got PING"]);
+		expect(viewOfNode((outcome as Result).trace, 0, 9_000).log).toContainEqual(expect.objectContaining({ text: "got PING" }));
+	});
+});
+
+test.each([
+	["has its own Set for each node", jsSeenBy(JS_PAIR)],
+	[
+		"changes its message",
+		[
+			["const copy = { ...message, msg_forwarder: state.id, ttl: message.ttl - 1 };", "const copy = message;"],
+			["if (message.ttl > 0)", "copy.msg_forwarder = state.id;\nif (message.ttl-- > 0)"],
+		],
+	],
+] as const)("a function that %s is correct", async (_, changes) => {
+	expect((await tryCode(change(solutionOf("js"), ...changes), "js")).feedback.tone).toBe("done");
+});

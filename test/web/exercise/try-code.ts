@@ -1,0 +1,51 @@
+// Evaluates a student's code as the page's worker does, without a browser.
+import { fileURLToPath } from "node:url";
+import { loadPyodide } from "pyodide";
+import { PYODIDE_OPTIONS, Python } from "../../../src/python/python-respond.ts";
+import { evaluate, type Outcome } from "../../../src/web/exercise/evaluate.ts";
+import { type Feedback, feedbackOn } from "../../../src/web/exercise/feedback.ts";
+import type { Language, Task } from "../../../src/web/exercise/functions.ts";
+import { loadJavaScript } from "../../../src/web/exercise/load-javascript.ts";
+import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "../../../src/web/exercise/loaded-function.ts";
+
+export const LANGUAGES: readonly Language[] = ["js", "py"];
+export const NO_OBSERVER = { onCall: (): void => {}, onReturn: (): void => {} };
+
+let python: Promise<Python> | undefined;
+
+export async function load(code: string, language: Language): Promise<LoadedFunction> {
+	takePrinted();
+	const respond = language === "js" ? await loadJavaScript(code) : (await (python ??= startPython())).load(code, PYTHON_FILE);
+	return { respond, takePrinted };
+}
+
+async function startPython(): Promise<Python> {
+	const stdLibURL = fileURLToPath(new URL("../../../dist/python/python_stdlib.zip", import.meta.url));
+	const interpreter = await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL });
+	const started = new Python(interpreter, { now: Date.now, print });
+	// A busy machine must not make a call look endless.
+	started.timeoutMs = 60_000;
+	return started;
+}
+
+export interface Tried {
+	readonly outcome: Outcome;
+	readonly feedback: Feedback;
+	/** All that the panel says. */
+	readonly text: string;
+}
+
+export async function tryCode(code: string, language: Language, task: Task = "exercise"): Promise<Tried> {
+	const outcome = await evaluate({ task, language, load: () => load(code, language), observer: NO_OBSERVER });
+	const feedback = feedbackOn(outcome, { code, language });
+	const { title, rows = [], printed = [], advice = "" } = feedback;
+	return { outcome, feedback, text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice].join("\n") };
+}
+
+/** Replaces text that must be there. */
+export function change(code: string, ...changes: readonly (readonly [from: string, to: string])[]): string {
+	return changes.reduce((text, [from, to]) => {
+		if (!text.includes(from)) throw new Error(`the code has no ${from}`);
+		return text.replace(from, () => to);
+	}, code);
+}
