@@ -65,7 +65,7 @@ describe("proofs on the command line", () => {
 			const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
 			const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
 			const { status, stderr } = spawnSync(nsenter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
-			expect(stderr).toContain("a proof of power 8 instead of 9, because only 270 KiB of disk space can be used");
+			expect(stderr).toContain("a proof of power 8 instead of 9, because only 265 KiB of disk space can be used");
 			expect(status).toBe(0);
 		} finally {
 			await disk.close();

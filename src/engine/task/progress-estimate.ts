@@ -2,8 +2,9 @@
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
-/** The estimate shifts from the expected speed to the measured one over this share of a stage. */
+/** The estimate shifts from the expected speed to the measured one over this share of a stage, or over this time if that is shorter. */
 const MEASURED_SHARE = 1 / 50;
+const MEASURED_SECONDS = 600;
 
 export class ProgressEstimate {
 	readonly #exponent: number;
@@ -39,8 +40,9 @@ export class ProgressEstimate {
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
 		const progressSeen = done - this.#baseline.done;
-		const weight = Math.min(1, progressSeen / MEASURED_SHARE);
-		const measured = (now() - this.#baseline.at) / 1_000 / progressSeen;
+		const secondsSeen = (now() - this.#baseline.at) / 1_000;
+		const weight = Math.min(1, Math.max(progressSeen / MEASURED_SHARE, secondsSeen / MEASURED_SECONDS));
+		const measured = secondsSeen / progressSeen;
 		const seconds = progressSeen > 0 ? weight * measured + (1 - weight) * expected : expected;
 		this.#latest = { stage, done: (before + done * expected) / (before + expected + after), secondsToGo: (1 - done) * seconds + after };
 		this.#onOverall({ exponent: this.#exponent, stageDone: done, ...this.#latest });

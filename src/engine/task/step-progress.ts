@@ -1,5 +1,5 @@
 // Reports the progress of steps that run in a worker thread and cannot say how far they are. The
-// share is estimated from the time spent, and stays below 1 if the step takes longer than expected.
+// share is estimated from the time spent, and approaches 1 if the step takes longer than expected.
 import type { StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";
@@ -8,9 +8,9 @@ import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run
 /** The duration of each step on a typical machine. */
 const EXPECTED_SECONDS = {
 	tuning: (exponent: number): number => 1 + exponent / 5e6,
-	gcd: (exponent: number): number => 0.5 * (exponent / 1e6) ** 1.3,
+	gcd: (exponent: number): number => 0.7 * (exponent / 1e6) ** 1.15,
 } as const;
-/** At least this share of the time spent is assumed to remain. */
+/** At least this share of the expected time is assumed to remain. */
 const MIN_REMAINING_SHARE = 0.1;
 
 /** Returns the pause for a step that begins now. It reports to `onStep`, and rejects once the work is aborted. */
@@ -20,13 +20,14 @@ export function reportingPause(
 	{ signal, onStep }: Pick<WorkContext, "signal" | "onStep">,
 ): Pause {
 	const pause = pauseUnlessAborted(signal);
+	const expected = EXPECTED_SECONDS[kind](exponent);
 	const started = now();
 	let lastReportAt = started;
 	return () => {
 		if (now() - lastReportAt >= PROGRESS_INTERVAL_MS) {
 			lastReportAt = now();
 			const spent = (lastReportAt - started) / 1_000;
-			const secondsToGo = Math.max(EXPECTED_SECONDS[kind](exponent) - spent, MIN_REMAINING_SHARE * spent);
+			const secondsToGo = Math.max(expected - spent, MIN_REMAINING_SHARE * expected);
 			onStep?.({ exponent, kind, done: spent / (spent + secondsToGo), secondsToGo });
 		}
 		return pause();

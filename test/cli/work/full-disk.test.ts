@@ -1,5 +1,5 @@
-// `work` when the disk is full at the end of a PRP test: the result waits for the proof, which could not be made later.
-import { spawn } from "node:child_process";
+// PRP tests on a disk that fills up: the proof gets a lower power, or else the result waits, because the proof could not be made later.
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -46,6 +46,37 @@ it.skipIf(obstacle !== undefined)("a result waits until there is disk space for 
 		expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
 	} finally {
 		child.kill();
+		await disk.close();
+		await rm(folder, { recursive: true });
+	}
+});
+
+it.skipIf(obstacle !== undefined)("a test frees its own residues if another program fills the disk for good", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const disk = await SmallDisk.open(folder, 1_024);
+	const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
+	// The test runs in the script's own process, so that the disk can be filled exactly in its middle.
+	const script = `
+		import { spawnSync } from "node:child_process";
+		import { ExponentTest } from ${moduleAt("../src/engine/task/exponent-test")};
+		import { squarers } from ${moduleAt("engine/proof/verify-in-process")};
+		const dataDir = ${JSON.stringify(folder)};
+		let left = 15_000;
+		const onSquarings = (count) => {
+			if ((left -= count) > 0) return;
+			left = Infinity;
+			spawnSync("cp", ["/dev/zero", dataDir + "/filler"]);
+		};
+		const proof = { power: 6, file: dataDir + "/30011-6.proof", waitsForDiskSpace: true };
+		const context = { dataDir, squarers, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
+		const result = await new ExponentTest({ exponent: 30_011, kind: "PRP", factorFirst: false, proof }, context).test();
+		console.log("power", result.proof?.power);`;
+	try {
+		const [nsenter, ...args] = disk.program;
+		const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], { encoding: "utf8" });
+		expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
+		expect(out).not.toContain("waits until");
+	} finally {
 		await disk.close();
 		await rm(folder, { recursive: true });
 	}

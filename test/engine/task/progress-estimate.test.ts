@@ -85,3 +85,21 @@ it("reports the same share after a restart, and a remaining time based on the sp
 	expect(reports).toMatchObject([{ done: 0.8 }]);
 	expect(reports[0]?.secondsToGo).toBeCloseTo(800);
 });
+
+it("corrects a wrong estimate for a test of a month within ten minutes", () => {
+	const month = 30 * 86_400;
+	let now = 0;
+	setClock(() => now);
+	const reports: OverallProgress[] = [];
+	const overall = new ProgressEstimate(160_000_103, [["PRP", 10 * month]], (one) => reports.push(one));
+	for (; now <= 600_000; now += 1_000) overall.update("PRP", now / 1_000 / month);
+	expect(reports.at(-1)?.secondsToGo).toBeCloseTo(month - 600, 0);
+});
+
+it("names a step between stages, while the overall share stands still", () => {
+	const reports: OverallProgress[] = [];
+	const overall = new ProgressEstimate(5_000_011, [...FACTORING_STAGES, ["PRP", 800]], (one) => reports.push(one));
+	overall.update("P-1 stage 2", 1);
+	overall.updateStep({ exponent: 5_000_011, kind: "gcd", done: 0.25, secondsToGo: 30 });
+	expect(reports[1]).toMatchObject({ stage: "P-1 stage 2", step: "gcd", stageDone: 0.25, done: 0.2, secondsToGo: 830 });
+});
