@@ -101,7 +101,7 @@ const SEARCH_STATE = {
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The first intervals that may still need tests, below the highest exponent with a result: from <= p < below. is_held: a node has a lease there. */
+	/** The first intervals that may still need tests, below the highest exponent with a result: from <= p < below. is_held: a node has a lease or a reservation there. */
 	gaps: [{ from: 0, below: 0, is_held: false }],
 	/** The exponents of the search range with trusted results; all 0 in mode "alone". Those with a small factor need no test, and are not counted. */
 	settled: countsByResult(0),

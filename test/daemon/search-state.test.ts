@@ -32,6 +32,20 @@ it("contains no gap below the search range", () => {
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
 });
 
+it("lists the long test of a node that is switched off, and when it was last seen", () => {
+	const network = new SharedNetwork({ seed: SEED, nodes: 2, secondsPerTest: 36_000, ...RANGE });
+	const [watcher, absent] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
+	network.start();
+	network.run(600_000);
+	const [key, stoppedAt] = [absent.key.slice(0, 8), network.clock.now];
+	absent.stop();
+	network.run(1_800_000);
+	const { reservations } = reportOf(network, watcher)();
+	expect(reservations).toHaveLength(2);
+	const seenAt = (isAbsent: boolean): number => reservations.find((each) => (each.key === key) === isAbsent)!.last_seen;
+	expect(seenAt(false) - seenAt(true)).toBeGreaterThanOrEqual((network.clock.now - stoppedAt) / 1_000 - 1);
+});
+
 describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
 	const [daemon] = network.daemons as [SimulatedDaemon];

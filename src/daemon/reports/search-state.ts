@@ -13,6 +13,7 @@ import { stripBounds, stripState } from "./strip.ts";
 const CACHE_MS = 1_000;
 const MAX_GAPS = 5;
 const MAX_LEASES = 64;
+const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
 /** The order in which keys are listed. */
 const STANDING_ORDER: readonly Standing[] = ["own", "forked", "wrong", "stranger", "known"];
@@ -47,7 +48,7 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 	const others = searchRate.othersRate(now, (key) => core.shared !== null && isTrustedPeer(core.shared, key));
 	return {
 		...NO_SEARCH,
-		...(core.shared === null ? soloState(options) : sharedState(core.shared, options)),
+		...(core.shared === null ? soloState(options) : sharedState(core.shared, now, options)),
 		from,
 		to,
 		listed: options.lists.counts,
@@ -65,7 +66,7 @@ function soloState({ core, from, key }: SearchReportOptions): Partial<SearchStat
 	return { mode: "alone", frontier: core.alone?.isDone === true ? null : searchedUpTo + 1, standing };
 }
 
-function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): Partial<SearchState> {
+function sharedState(search: SharedSearch, now: number, { from, to }: SearchReportOptions): Partial<SearchState> {
 	const { scheduler, journals } = search;
 	const { knowledge } = search.evidence;
 	const { frontier } = knowledge;
@@ -74,10 +75,16 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 	const otherLeases = scheduler.leases.held().sort((a, b) => a.blocks[0]! - b.blocks[0]!);
 	const leases = ownLease.blocks.length === 0 ? otherLeases : [ownLease, ...otherLeases];
 	const leasedBlocks = leases.flatMap((lease) => lease.blocks);
+	const reservations = scheduler.reservations.list(now);
+	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
 	// The strip is the page's bar chart: the search range divided into columns, each with the number of its exponents in each state.
-	const highest = Math.max(frontier ?? from, knowledge.highest ?? from, ...leasedBlocks.filter((block) => to === null || block <= to));
+	const highest = Math.max(
+		frontier ?? from,
+		knowledge.highest ?? from,
+		...[...leasedBlocks, reservations.at(-1)?.exponent ?? from].filter((at) => to === null || at <= to),
+	);
 	const layout = stripBounds({ from, to, frontier, highest });
 	const blocksByLease = shownLeases.map((lease) => lease.blocks);
 	const strip = stripState(layout, knowledge.states.strip(layout.bounds), blocksByLease);
@@ -87,7 +94,7 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 		gaps: knowledge.gaps(MAX_GAPS).map((gap) => ({
 			from: Math.max(from, gap.start),
 			below: gap.end,
-			is_held: leasedBlocks.some((block) => block >= gap.start && block < gap.end),
+			is_held: held.some((exponent) => exponent >= gap.start && exponent < gap.end),
 		})),
 		settled: {
 			factored: sum(strip.factored),
@@ -104,6 +111,12 @@ function sharedState(search: SharedSearch, { from, to }: SearchReportOptions): P
 			cells: lease.blocks.length,
 			from: lease.blocks[0]!,
 			until: Math.round(lease.until / 1_000),
+		})),
+		reservations: reservations.slice(0, MAX_RESERVATIONS).map(({ exponent, key, done, lastSeenAt }) => ({
+			exponent,
+			key: shortKey(journals.table.get(key).key),
+			done,
+			last_seen: Math.round(lastSeenAt / 1_000),
 		})),
 		keys_at_work: leases.length,
 		cells_leased: new Set(leasedBlocks).size,
