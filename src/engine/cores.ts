@@ -7,6 +7,8 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readIfPresent, writeAtomically } from "../platform/atomic-file.ts";
+import { explainIfRefused } from "../platform/file-error.ts";
+import { physicalCores } from "../platform/physical-cores.ts";
 import { createEngine } from "./create-engine.ts";
 import { EngineError, type EngineOptions } from "./engine.ts";
 import { memoryBytes } from "./host/machine.ts";
@@ -35,7 +37,8 @@ const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
 const SHARE_OF = { memory: 0.5, disk: 0.8 } as const;
 
 interface Request extends Pick<EngineOptions, "kernel"> {
-	readonly cores: number;
+	/** all: the physical cores. */
+	readonly cores: number | "all";
 	/** A typical exponent of the work; 0 if the work cannot use threads. */
 	readonly exponent: number;
 	readonly dataDir: string;
@@ -45,7 +48,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 
 /** For long tests, later calls with the same folder and similar work get the same answer, so that all tests that have begun continue. */
 export async function divideCores(request: Request): Promise<CoreChoice> {
-	const { cores, exponent, dataDir } = request;
+	const { exponent, dataDir } = request;
+	const cores = request.cores === "all" ? physicalCores() : request.cores;
 	const byMemory = Math.floor((SHARE_OF.memory * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent));
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		const reason =
@@ -71,7 +75,8 @@ export async function divideCores(request: Request): Promise<CoreChoice> {
 		return { ...usual, reason: "a guess, because the machine is too busy for a measurement; the next start tries again" };
 	}
 	const { division, share } = preferFewerTests(divisions, rates);
-	await writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: division }, null, "\t")}\n`]);
+	// If the file cannot be written, the next start measures again.
+	await explainIfRefused(writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: division }, null, "\t")}\n`]));
 	const limit = `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once`;
 	return { ...division, reason: divisions.length > 1 ? `measured at ${Math.round(100 * share)} % of the best throughput` : limit };
 }

@@ -3,7 +3,8 @@
 // folder. Long work is not finished: the rates are compared over a window of time.
 //
 //   --only tf,prp,cores,p-1   the kinds of work; default: all
-//   --exponents P,P           the exponents for prp and cores
+//   --exponents P,P           the exponents for tf, prp and cores
+//   --bits 75,77              the depths for tf
 //   --seconds 15 --rounds 2   the window, and the runs of each program, of which the fastest counts
 //   --avx2                    restricts both programs to AVX2 and FMA
 //   --processor-time          for a busy machine; it leaves out cores, which needs wall time
@@ -24,6 +25,7 @@ const { values: options, positionals } = parseArgs({
 	options: {
 		only: { type: "string", default: "tf,prp,cores,p-1" },
 		exponents: { type: "string" },
+		bits: { type: "string" },
 		seconds: { type: "string", default: "15" },
 		rounds: { type: "string", default: "2" },
 		avx2: { type: "boolean", default: false },
@@ -57,8 +59,11 @@ function listWork(kind: string): Work[] {
 		};
 	};
 	switch (kind) {
-		case "tf":
-			return [trial(3_321_937, 57), trial(1_000_000_007, 66), ...[70, 75, 77, 81].map((bits) => trial(160_000_103, bits))];
+		case "tf": {
+			const depths = options.bits?.split(",").map(Number) ?? [70, 75, 77, 81];
+			const shallow = exponents === undefined && options.bits === undefined ? [trial(3_321_937, 57), trial(1_000_000_007, 66)] : [];
+			return [...shallow, ...(exponents ?? [160_000_103]).flatMap((exponent) => depths.map((bits) => trial(exponent, bits)))];
+		}
 		case "prp":
 			return (exponents ?? SQUARING_EXPONENTS).map((exponent) => ({ name: `PRP, M${exponent}`, exponents: [exponent] }));
 		case "cores":
@@ -146,11 +151,16 @@ async function runOurs(work: Work): Promise<number[]> {
 	const watch = new Stopwatch(work);
 	const onProgress = (progress: FactorProgress): void => {
 		if (progress.kind === "TF") watch.record(progress.exponent, progress.done);
-		else if (progress.kind !== "P-1 stage 2") watch.record(progress.exponent, progress.iteration / progress.iterations);
+		else if (progress.kind === "PRP") watch.record(progress.exponent, progress.iteration / progress.exponent);
+		else if (progress.kind === "P-1") watch.record(progress.exponent, progress.iteration / progress.iterations);
 	};
 	const common = { signal: watch.signal, onProgress };
+	// The engine measures its shapes before a long test, but not before one this short. On a busy machine it would choose at random.
+	const length = (exponent: number) => (options["processor-time"] && exponent > 20_000_000 ? { iterations: 50_000 } : {});
 	const run = (exponent: number) =>
-		search === undefined ? engine.test(exponent, { kind: "PRP", factorFirst: false, ...common }) : engine.factor(exponent, search, common);
+		search === undefined
+			? engine.test(exponent, { kind: "PRP", factorFirst: false, ...length(exponent), ...common })
+			: engine.factor(exponent, search, common);
 	try {
 		await Promise.all(exponents.map(run));
 	} catch (error) {

@@ -1,4 +1,5 @@
 // The options of `gimps-node work`, and the parsers that only they need.
+import { CORES_OPTION } from "../../config/cores.ts";
 import { SHARED_OPTIONS } from "../../config/options.ts";
 import { flagOption, optionGroup } from "../../config/reading.ts";
 import { decimal, integer, list, nodeName, path, workerCount } from "../../config/values.ts";
@@ -11,6 +12,7 @@ export const DATA_DIR = "gimps-data";
 export const WORK_OPTIONS = {
 	...optionGroup("Work:", {
 		dir: { help: "folder with worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
+		cores: CORES_OPTION,
 		workers: { help: "assignments to work on at the same time; all: one for each core", fallback: "1", read: workerCount(1) },
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,

@@ -14,6 +14,7 @@ import { CommandError, ignoreOutputErrors } from "../shutdown.ts";
 import { chooseProof } from "../proof-choice.ts";
 import { withEngine } from "../with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
+import { withCores } from "./cores.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
@@ -34,13 +35,15 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		yargs
 			.example("$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes")
 			.example("$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results")
+			.example("$0 work --cores all", "use the whole machine")
 			.example("$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left")
 			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
-	handler: async (config) => {
-		checkFolder(config.dir);
-		if (config.primenet && config.user === null) throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
+	handler: async (given) => {
+		checkFolder(given.dir);
+		if (given.primenet && given.user === null) throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 		// The work continues if the program that reads its output exits.
 		ignoreOutputErrors();
+		const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
 		const progress = workProgress({ workers: config.workers, stream: process.stderr });
 		const credit = creditFor(config, progress.log);
 		const { workers, threads, nice, memory } = config;

@@ -61,6 +61,17 @@ describe("the command work", () => {
 			.split("\n")
 			.map((line) => JSON.parse(line) as Record<string, unknown>);
 
+	it("chooses workers and threads with --cores, and says so", async () => {
+		await put("Test=4423\nTest=4409\nFactor=N/A,160000103,30,31\n");
+		const work = start(["--cores", "2", "--exit-when-done"]);
+		expect(await work.ended).toBe(0);
+		expect(work.stderr()).toContain("uses 2 workers with 1 thread each");
+		expect(await text()).toBe("");
+		const refused = start(["--cores", "all", "--threads", "2"]);
+		expect(await refused.ended).toBe(2);
+		expect(refused.stderr()).toContain("--cores chooses --threads itself");
+	});
+
 	it("does lines of every kind, and reports each unsupported line once", async () => {
 		const left = ["; my machine", "ECM2=N/A,1,2,4409,-1,50000,5000000,3", "Test=15", "[Worker #2]"];
 		const done = [

@@ -1,0 +1,22 @@
+// The option --cores of the commands run and work. It stands in for --workers and --threads, which
+// engine/cores.ts then chooses.
+import { UsageError } from "./reading.ts";
+import { workerCount } from "./values.ts";
+
+export const CORES_OPTION = {
+	help: "cores to use, or all; chooses --workers and --threads to suit the exponents, the memory and the disk",
+	read: (text: string): number | "all" => (text === "all" ? text : workerCount(1)(text)),
+};
+
+export function checkCores({
+	cores,
+	workers,
+	threads,
+}: {
+	readonly cores: unknown;
+	readonly workers: number;
+	readonly threads: number;
+}): void {
+	if (cores !== null && (workers !== 1 || threads !== 1))
+		throw new UsageError(`--cores chooses ${workers === 1 ? "--threads" : "--workers"} itself: give only one of the two`);
+}
