@@ -7,6 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClusterState, NodeState, Student } from "../../src/http/contract.ts";
 import { sendMessage } from "../../src/lab/programs/lines.ts";
+import { solutionOf } from "../../src/web/exercise/functions.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
@@ -22,7 +23,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	const getJson = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 	const student = async (name: string): Promise<Student | undefined> =>
 		(await getJson<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
-	const choose = (page: Page, what: string): Promise<unknown> => page.getByRole("combobox", { name: "Examples" }).selectOption(what);
+	const write = (page: Page, code: string): Promise<void> => page.getByRole("textbox", { name: "respond" }).fill(code);
 
 	const start = async () => {
 		folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
@@ -54,16 +55,16 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		expect(await student("Anna")).toMatchObject({ level: 0, condition: "judged" });
 
 		const carl = await open("Carl");
-		await carl.page.getByRole("textbox", { name: "respond" }).fill("export default function respond() { while (true); }");
+		await write(carl.page, "export default function respond() { while (true); }");
 		await carl.page.reload();
 		await until("the class sees that Carl's function never ends", async () => {
 			const { condition, last_words: reason } = (await student("Carl")) ?? {};
 			return condition === "ended" && reason!.includes("never ends");
 		});
 
-		await choose(anna.page, "solved");
+		await write(anna.page, solutionOf("js"));
 		await ben.page.getByRole("button", { name: "Python" }).click();
-		await choose(ben.page, "solved");
+		await write(ben.page, solutionOf("py"));
 		await until("both functions are right", async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7);
 		const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
 		await until("a student is credited with a prime by the teacher's nodes", async () => {
@@ -71,6 +72,8 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 			const { biggest_prime_sender: finder } = await getJson<NodeState>(`${options[1]}/state`);
 			return students.some((one) => one.id === finder);
 		});
+		await anna.page.getByRole("button", { name: "Class" }).click();
+		await anna.page.getByText("The class has").waitFor();
 		expect(await accessibilityViolations(anna.page)).toEqual([]);
 
 		await teacher.end("SIGTERM");

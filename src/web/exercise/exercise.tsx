@@ -3,7 +3,7 @@
 // editor, a panel of feedback, a simulated network that runs the code, and a checklist. After each
 // edit a worker runs the code again (runner.ts). This needs no server.
 import type { ComponentChild } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { reachesAll } from "./challenge.ts";
 import { Rules, SaveFunction, Targets } from "./checklist.tsx";
@@ -188,8 +188,14 @@ function Toolbar({ task, isClass, onChange }: { readonly task: Task; readonly is
 /** Shows the simulation, or in a class optionally the class's real network. */
 function Networks({ classNetwork, children }: { readonly classNetwork: ComponentChild; readonly children: ComponentChild }) {
 	const [showsClass, setShowsClass] = useState(false);
+	// A link to #class scrolls here, and chooses that picture.
+	useEffect(() => {
+		const follow = (): void => void (location.hash === "#class" && setShowsClass(true));
+		addEventListener("hashchange", follow);
+		return () => removeEventListener("hashchange", follow);
+	}, []);
 	return (
-		<section class="network" aria-label="The network">
+		<section id={classNetwork === undefined ? undefined : "class"} class="network" aria-label="The network">
 			{classNetwork !== undefined && (
 				<span role="group" aria-label="Network">
 					<button aria-pressed={!showsClass} onClick={() => setShowsClass(false)}>

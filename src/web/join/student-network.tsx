@@ -4,7 +4,6 @@ import { useEffect, useState } from "preact/hooks";
 import type { ClassNetwork } from "../../lab/programs/messages.ts";
 import { joinNames, plural, truncate } from "../common/format.ts";
 import { classes, Mersenne } from "../common/ui.tsx";
-import "./student.css";
 
 const REFRESH_INTERVAL_MS = 3_000;
 /** The size of the picture and the radius of the ring, in SVG units. */

@@ -4,26 +4,39 @@ import { useMemo } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
 import { loadInterpreter } from "../exercise/python-files.ts";
+import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";
+import "./student.css";
 
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
 	const node = useMemo(() => new StudentNode(name, kernel), []);
 	node.onChange = useRedraw();
-	const status = node.isConnected ? `You are node ${node.id} of the class.` : "Your node is connecting to the class.";
-	const intro = (
-		<p class="soft" role="status">
-			<b>{name}</b>. {status} {node.error !== "" && `But ${node.error}.`} Your node handles its messages with your function{" "}
-			<code>respond</code>, and so do the nodes in this picture.
-		</p>
-	);
 	return (
 		<Exercise
-			intro={intro}
+			intro={<Status name={name} node={node} />}
 			nextStep={null}
+			isClass
+			classNetwork={<StudentNetwork id={node.id} />}
 			onFailure={(reason) => node.reportFailure(reason)}
 			onResult={({ grade }, { code, language }) =>
 				void loadInterpreter(language).then((python) => node.setFunction({ code, python, grade }))
 			}
 		/>
+	);
+}
+
+function Status({ name, node }: { readonly name: string; readonly node: StudentNode }) {
+	let problem = node.error === "" ? "" : `But ${node.error}.`;
+	// Drafts are stored for one address only.
+	if (node.id !== null && !node.isConnected)
+		problem = "Reconnecting to the class ... If the teacher shows a new address, copy your code and open that.";
+	return (
+		<p class="student-status soft">
+			<span role="status">
+				<b>{name}</b>
+				{node.id === null ? " is joining the class." : `: your function runs node ${node.id}.`} <span class="bad">{problem}</span>
+			</span>
+			<a href="#class">See the class</a>
+		</p>
 	);
 }
