@@ -22,8 +22,8 @@ const TRIAL_IMPORT = `
 import { registerHooks } from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
 registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
-await import(workerData.url).catch(() => {});
-parentPort.postMessage(null);`;
+const report = () => parentPort.postMessage(null);
+import(workerData.url).then(report, report);`;
 
 let loadCount = 0;
 let starting: Promise<Python> | undefined;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, it } from "vitest";
-import { guarded, readRespond, RespondFileError } from "../../src/daemon/respond-file.ts";
+import { guarded, readRespond, RespondFileError, withReloading } from "../../src/daemon/respond-file.ts";
 import type { Message, Respond, State } from "../../src/protocol/respond.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-node-respond-"));
@@ -161,4 +161,70 @@ it("a thousand different errors do not fill the log", () => {
 	);
 	for (let time = 0; time < 1_000; time++) respond(state, ping);
 	expect(logged).toBe(64);
+});
+
+it("a routine's mistake is logged with its name, and has no effect", async () => {
+	const text = `export default () => [];
+export const send_pings_to_everyone = () => [{ do: "evict", peer: 5002 }, { do: "remember" }];
+export const evict_stale_peers = (state) => Object.keys(state.last_heard).map((peer) => ({ do: "evict", peer }));`;
+	const reasons: string[] = [];
+	const { routines } = guarded(await readRespond(write("hard.mjs", text)), "hard.mjs", ({ reason }) => reasons.push(reason));
+	expect([routines!.send_pings_to_everyone!(state), routines!.evict_stale_peers!(state)]).toEqual([[], []]);
+	expect(reasons).toEqual([
+		'send_pings_to_everyone: {"do":"remember"}: the actions of a routine are "send" and "evict"',
+		'evict_stale_peers: {"do":"evict","peer":"5002"}: "peer" must be a node id, which is a number',
+	]);
+});
+
+it("a file may import the types in either way, wherever it is", async () => {
+	const text = 'import { type Respond } from "gimps-node/respond";\nexport const respond: Respond = () => [{ do: "remember" }];';
+	expect((await readRespond(write("typed.ts", text)))(state, ping)).toEqual([{ do: "remember" }]);
+});
+
+const PYTHON_HEAD = "def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):\n";
+
+it("RESPOND.PY is Python, and its endless loop is stopped at its line while other messages are answered", async () => {
+	const file = write("RESPOND.PY", `${PYTHON_HEAD}\twhile ttl == 0: pass\n\tupdate_last_heard_from(msg_forwarder)\n`);
+	const problems: object[] = [];
+	const unguarded = await readRespond(file);
+	const respond = guarded(unguarded, file, (problem) => problems.push(problem), 10);
+	guarded(unguarded, file, () => {})(state, prime);
+	for (let count = 0; count < 30; count++) expect(respond(state, ping)).toEqual([]);
+	expect(problems[0]).toEqual({ at: `${file}:2`, reason: expect.stringContaining("timed out") });
+	expect(guarded(unguarded, file, () => {})(state, prime)).toEqual([{ do: "hear", peer: 5_002 }]);
+});
+
+it("after a loop that Python cannot interrupt, the corrected file works", { tags: "long" }, async () => {
+	const file = write("stuck.py", `import itertools\n${PYTHON_HEAD}\tsum(itertools.count())\n`);
+	const reasons: string[] = [];
+	const respond = guarded(await readRespond(file), file, ({ reason }) => reasons.push(reason), 1_000);
+	for (let count = 0; count < 30; count++) expect(respond(state, ping)).toEqual([]);
+	expect(reasons).toEqual([expect.stringContaining("timed out"), expect.stringContaining("Python has stopped")]);
+	write("stuck.py", `${PYTHON_HEAD}\tupdate_last_heard_from(msg_forwarder)\n`);
+	expect(guarded(await readRespond(file), file, () => {})(state, ping)).toEqual([{ do: "hear", peer: 5_002 }]);
+});
+
+it.for([
+	["loops.mjs", "export default () => [];\nfor (;;);\n", /loops\.mjs: .*does not run to its end/],
+	["waits.mjs", "export default () => [];\nawait new Promise(() => {});\n", /waits\.mjs: .*does not run to its end/],
+	["loops.py", `${PYTHON_HEAD}\tpass\nwhile True: pass\n`, /loops\.py.*timed out/],
+] as const)("%s, which never finishes loading, is given up", { tags: "long" }, async ([name, text, expected]) => {
+	await expect(readRespond(write(name, text))).rejects.toThrow(expected);
+});
+
+it("a node that restarts continues with the latest version", async () => {
+	const file = write("versions.mjs", "export default () => [];");
+	const first = await readRespond(file);
+	const events: string[] = [];
+	let isStopping = false;
+	const start = () => withReloading(first, file, { write: (name) => void events.push(name) }, () => isStopping);
+	start();
+	// The watcher notices only changes after its first look at the file.
+	const saveAndCheck = (): string[] => {
+		write("versions.mjs", 'export default () => [{ do: "remember" }];');
+		return events;
+	};
+	await expect.poll(saveAndCheck, { interval: 1_000 }).toContain("respond-reloaded");
+	expect(start()(state, ping)).toEqual([{ do: "remember" }]);
+	isStopping = true;
 });

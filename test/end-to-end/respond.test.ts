@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { SERVER, solution } from "../python/styles.ts";
 import { TestBed } from "./test-bed.ts";
 
 const bed = new TestBed();
@@ -44,4 +45,20 @@ test.for([
 	expect(await command.ended).toEqual({ code: 1, signal: null });
 	expect([command.stdout, command.stderr]).toEqual(["", expect.stringMatching(/^gimps-node: --respond: [^\n]+\n$/)]);
 	expect(command.stderr).toMatch(message);
+});
+
+test("a node runs the routines of a whole node.py, which is loaded again when it is saved", async () => {
+	const file = join(bed.folder(), "node.py");
+	const evictsEarly = 'def evict_stale_peers():\n    if STATE["handled"]: STATE["peers"].pop(7001, None)';
+	writeFileSync(file, solution({ top: SERVER, first: 'STATE["handled"] += 1; print("got", msg_type)', bottom: evictsEarly }));
+	const node = await bed.node(["--respond", file, "--stale-after", "600"]);
+	await bed.peer(node, 7_001);
+	await node.logged("peer evicted", { peer: 7_001 });
+	await expect.poll(() => node.stderr).toContain("got PING");
+	writeFileSync(file, solution());
+	await node.logged("respond reloaded");
+	await bed.peer(node, 7_001, 100);
+	await expect.poll(() => node.peers()).toEqual([7_001]);
+	expect(node.log.filter(({ msg }) => msg === "respond failed")).toEqual([]);
+	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });

@@ -1,7 +1,9 @@
 // Tests user functions in place of the respond routine. The sample solution behaves like the built-in routine in the golden conversations.
 import { readFileSync, readdirSync } from "node:fs";
 import { expect, it } from "vitest";
-import type { Respond } from "../../src/protocol/respond.ts";
+import { isReplaced, type UserRespond } from "../../src/protocol/custom-respond.ts";
+import type { Message, Respond, Routine, State } from "../../src/protocol/respond.ts";
+import { replaceable } from "../../src/protocol/user-functions.ts";
 import respond from "../lab/judge/solutions/respond.ts";
 import { runConversation } from "./conversation.ts";
 
@@ -48,4 +50,65 @@ it("each message that a function creates gets a new msg_id, also in answer to th
 	const ownPrimeReturns = ["3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null"];
 	const ids = runConversation([...text, ...ownPrimeReturns].join("\n"), answering).match(/PONG #\d+ by 5001/g);
 	expect(new Set(ids).size).toBe(3);
+});
+
+// Hard mode
+
+const pingEveryone: Routine = ({ id, msg_id, peers }) =>
+	peers.map((peer) => ({
+		do: "send",
+		to: [peer],
+		message: { msg_type: "PING", msg_id, msg_forwarder: id, msg_originator: id, ttl: 0, data: null },
+	}));
+
+function evictAfter(seconds: number): Routine {
+	return ({ peers, now, last_heard }) => peers.filter((peer) => now - last_heard[peer]! > seconds).map((peer) => ({ do: "evict", peer }));
+}
+
+function withRoutines(routines: NonNullable<UserRespond["routines"]>): UserRespond {
+	return Object.assign<Respond, object>((state, message) => respond(state, message), { routines });
+}
+
+function afterSilence(routines: NonNullable<UserRespond["routines"]>, ...later: string[]): string {
+	const start = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
+	return runConversation([...start, ...later].join("\n"), withRoutines(routines));
+}
+
+it("routines that follow the protocol act like the node's own, also after it has slept", () => {
+	const later = ["6000 sleep", "60000 wake-up", "63000 passes", "state", "80000 passes"];
+	const expected = afterSilence({}, ...later);
+	expect(expected).toMatch(/PING #\d+ by 5001[^]*peer 5002 heard[^]*peer evicted peer=5002/);
+	const actual = afterSilence({ send_pings_to_everyone: pingEveryone, evict_stale_peers: evictAfter(10) }, ...later);
+	// The link closes just before the eviction in one case, and just after it in the other.
+	expect(actual.split("\n").toSorted()).toEqual(expected.split("\n").toSorted());
+});
+
+it("each routine replaces only its own default", () => {
+	const withoutPings = afterSilence({ send_pings_to_everyone: () => [] }, "20000 passes");
+	expect(withoutPings).not.toMatch(/PING #\d+ by 5001/);
+	expect(withoutPings).toContain("peer evicted peer=5002");
+	const withoutEviction = afterSilence({ evict_stale_peers: () => [] }, "60000 passes");
+	expect(withoutEviction).toMatch(/PING #\d+ by 5001/);
+	expect(withoutEviction).not.toMatch(/peer evicted|close-link/);
+});
+
+it.each([3, 30])("a routine that evicts after %i s closes the link then", (seconds) => {
+	const result = afterSilence({ evict_stale_peers: evictAfter(seconds) }, "60000 passes");
+	expect(result).toContain(`peer evicted peer=5002 silent_seconds=${seconds}.`);
+	expect(result).toContain("close-link link=1 reason=stale");
+});
+
+it("a new version brings its own routines and an empty memory", () => {
+	const counting: Respond = ({ memory }) => {
+		memory["calls"] = Number(memory["calls"] ?? 0) + 1;
+		return [{ do: "hear", peer: memory["calls"] as number }];
+	};
+	const { respond: latest, replace } = replaceable(withRoutines({ evict_stale_peers: () => [] }));
+	const [state, message] = [{ memory: {} } as State, {} as Message];
+	expect(isReplaced(latest, "evict")).toBe(true);
+	replace(counting);
+	expect(isReplaced(latest, "evict")).toBe(false);
+	const counts = [latest(state, message), latest(state, message)];
+	replace(counting);
+	expect([...counts, latest(state, message)].flat()).toEqual([1, 2, 1].map((peer) => ({ do: "hear", peer })));
 });

@@ -1,5 +1,5 @@
 // The page without a server, written by its command and opened from the disk. Its nodes run in virtual time, so a given URL always gives the same result.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -26,6 +26,16 @@ test("the command overwrites an earlier page, and no other file", async () => {
 	const refused = bed.run(["page", other]);
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("exists already and was not written by this command");
+});
+
+test("beside somebody else's pyodide.js, the page is written and has no Python", async () => {
+	const site = bed.folder();
+	writeFileSync(join(site, "pyodide.js"), "mine");
+	const command = bed.run(["page", join(site, "gossip.html")]);
+	expect((await command.ended).code).toBe(0);
+	expect(command.stderr).toMatch(/the exercise will have no Python: .*pyodide\.js exists already/);
+	expect(readFileSync(join(site, "pyodide.js"), "utf8")).toBe("mine");
+	expect(readFileSync(join(site, "gossip.html"), "utf8")).toBe(readFileSync(file, "utf8"));
 });
 
 describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {

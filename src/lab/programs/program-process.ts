@@ -30,7 +30,7 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 		// Makes the program the leader of a new process group.
 		detached: !IS_WINDOWS,
 		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is ended.
-		env: { PYTHONUNBUFFERED: "1", ...process.env, PORT: values.port, PEERS: values.peers },
+		env: { ...process.env, PYTHONUNBUFFERED: "1", PORT: values.port, PEERS: values.peers },
 	});
 	child.kill = (signal) => signalGroup(child, signal as NodeJS.Signals);
 	child.once("exit", () => child.kill("SIGKILL"));

@@ -11,8 +11,6 @@ TOOL = 4
 file = None
 # The line at which it was first interrupted.
 line = None
-# Whether it was then ended by force, which skips `finally` and `with`, and may leave a lock held.
-is_forced = False
 
 
 class Timeout(BaseException):
@@ -20,14 +18,13 @@ class Timeout(BaseException):
 
 
 def on_signal(number, frame):
-    global line, is_forced
+    global line
     while frame is not None and frame.f_code.co_filename != file:
         frame = frame.f_back
     if frame is None:
         return
     if line is not None:
         # The code has caught the exception. From now on each of its lines raises it, also those of `except`.
-        is_forced = True
         sys.monitoring.set_events(TOOL, sys.monitoring.events.LINE)
     line = line or frame.f_lineno
     raise Timeout
@@ -39,10 +36,10 @@ def on_line(code, number):
 
 
 def watch(name):
-    global file, line, is_forced
-    if is_forced:
+    global file, line
+    if line is not None:
         sys.monitoring.set_events(TOOL, 0)
-    file, line, is_forced = name, None, False
+    file, line = name, None
 
 
 def install():

@@ -57,7 +57,8 @@ class Program:
             nonlocal node
             request = json.loads(text)
             answer = self.answer(request["name"], lambda: run(**request))
-            if interrupt.is_forced:
+            # An interrupted call may have left a lock held, so the node gets fresh variables.
+            if interrupt.line is not None:
                 node = None
             return answer
 

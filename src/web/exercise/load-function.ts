@@ -20,9 +20,9 @@ let python: Promise<Python> | undefined;
 let sendHeartbeat = (): void => {};
 
 /**
- * Rejects if the code has a syntax error, throws while it is
- * loaded, or defines no function, and with an InterpreterError if Python cannot be started. Calls
- * `onHeartbeat` just before it runs the code, and whenever Python is busy within its time limit.
+ * Rejects if the code has a syntax error, throws while it is loaded, or defines no function, and
+ * with an InterpreterError if Python cannot be started. Calls `onHeartbeat` just before it runs the
+ * code, and whenever Python is busy within its time limit.
  */
 export async function loadFunction({ code, python: files }: Source, onHeartbeat = (): void => {}): Promise<LoadedFunction> {
 	const interpreter = files && (await usablePython(files));

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
-import { failures, localPath, runJudge } from "./run-judge.ts";
+import { failures, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: nodes in Python, because python3 is not installed\n");
@@ -32,6 +32,15 @@ inPython("a prime that was announced before the second peer joined is not a mist
 inPython("a copy to a new peer whose PING was read before the PRIME is not a mistake", async () => {
 	const report = await runJudge(bed, ["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"], ["--level", "4"]);
 	expect(failures(report)).toEqual({});
+});
+
+inPython("what a node prints is shown, although Python buffers its output", async () => {
+	const program = "import runpy; print('my', 'node'); runpy.run_module('same-ttl', run_name='__main__')";
+	const judge = bed.run(["judge", "--check", "forward-ttl", "--", "python3", "-c", program, "{port}", "{peers}"], {
+		env: { ...QUICK_PERIODS, PYTHONUNBUFFERED: "", PYTHONPATH: localPath("nodes") },
+	});
+	await judge.ended;
+	expect(judge.stdout).toContain("my node");
 });
 
 /** Mistakes with the level to test, and all checks that must fail. functions.test.ts has the mistakes that a respond function can make. */
