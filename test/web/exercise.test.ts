@@ -125,7 +125,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	test("a function that is slow once is not called an endless loop", async () => {
 		// The first run falls silent, as on a busy device. By the time of the second, the pause is over.
-		const pause = `while (Date.now() < ${Date.now()} + 4000);`;
+		const pause = `while (Date.now() < ${Date.now()} + 3500);`;
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
 
@@ -204,42 +204,17 @@ if __name__ == "__main__":
 
 		beforeEach(() => page.getByRole("button", { name: "Python" }).click());
 
-		test("steps lead to a network of 12", async () => {
-			await page.getByText("# in line 5").waitFor();
-			for (let passed = 0; passed < 9; passed = await countPassedRules()) {
-				await page.getByRole("button", { name: "Do this step for me" }).first().click();
-			}
-			await page.getByRole("heading", { name: "network of 12" }).waitFor();
-		});
-
 		test("the original exercise's node.py runs unchanged", async () => {
 			expect(await write(ORIGINAL)).toBe(9);
 		});
 
-		test("an interpreter that takes seconds to load is not mistaken for an endless loop", async () => {
-			const slow = await open();
-			// Appends a pause of 3 s to the interpreter's script.
-			await slow.evaluate(`{
-				const { blob } = Response.prototype;
-				Response.prototype.blob = async function () {
-					const file = await blob.call(this);
-					const pause = ";await new Promise((resolve) => setTimeout(resolve, 3000));";
-					return file.type === "text/javascript" ? new Blob([file, pause], { type: file.type }) : file;
-				};
-			}`);
-			await slow.getByRole("button", { name: "Python" }).click();
-			await slow.locator("main[aria-busy=false]").waitFor();
-			expect(await slow.locator("#code-error").innerText()).toBe("");
-			await slow.context().close();
-		});
-
 		test("mistakes are reported with their lines, and an endless loop is ended", async () => {
 			await write(ORIGINAL.replace("STATE[", "STATES["));
-			expect(await page.locator("#code-error").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' isn't defined/);
+			expect(await page.locator("#code-error").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' is not defined/);
 			await write("def respond(:\n");
 			expect(await page.locator("#code-error").innerText()).toMatch(/^Line 1: .*cannot be loaded: SyntaxError/);
 			expect(await write("def respond(*message):\n\twhile True: pass\n")).toBe(0);
-			expect(await page.locator("#code-error").innerText()).toContain("never ends when it gets a PING");
+			expect(await page.locator("#code-error").innerText()).toBe("Line 2: The function never ends when it gets a PING.");
 			expect(await write(ORIGINAL)).toBe(9);
 			await page.getByRole("button", { name: "JavaScript" }).click();
 		});

@@ -5,8 +5,6 @@ import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
 import InlineWorker from "./worker.ts?worker&inline";
 
-/** A busy worker sends a heartbeat about every 0.1 s. */
-const HEARTBEAT_TIMEOUT_MS = 2_000;
 /** A slow phone may take this long to load the worker and start Python. */
 const START_TIMEOUT_MS = 90_000;
 
@@ -20,6 +18,7 @@ interface Callbacks {
 }
 
 export class FunctionWorker {
+	readonly #maxSilenceMs: number;
 	readonly #callbacks: Callbacks;
 	#worker: Worker | null = null;
 	readonly #watchdog = new Watchdog(() => {
@@ -27,7 +26,9 @@ export class FunctionWorker {
 		this.#callbacks.onSilence();
 	});
 
-	constructor(callbacks: Callbacks) {
+	/** A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without one. */
+	constructor(maxSilenceMs: number, callbacks: Callbacks) {
+		this.#maxSilenceMs = maxSilenceMs;
 		this.#callbacks = callbacks;
 	}
 
@@ -49,7 +50,7 @@ export class FunctionWorker {
 			// A terminated worker's last reports may still be on their way.
 			if (worker !== this.#worker) return;
 			const isBusy = report.type === "heartbeat" || report.type === "calling" || report.type === "returned";
-			if (isBusy) this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
+			if (isBusy) this.#watchdog.restart(this.#maxSilenceMs);
 			else this.#watchdog.stop();
 			this.#callbacks.onReport(report);
 		});

@@ -28,6 +28,7 @@ interface Run {
 	openCall: Extract<Progress, { readonly type: "calling" }> | null;
 }
 
+const MAX_SILENCE_MS = 2_000;
 /** A run of outdated code is abandoned after this time. Not earlier, since Python must start again. */
 const MAX_OUTDATED_RUN_MS = 6_000;
 
@@ -35,7 +36,7 @@ type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
 
 export class Runner {
 	readonly #onOutcome: OutcomeListener;
-	readonly #worker = new FunctionWorker({
+	readonly #worker = new FunctionWorker(MAX_SILENCE_MS, {
 		onReport: (report) => void this.#handleReport(report),
 		onSilence: () => this.#handleSilence(),
 		onCrash: (reason) => this.#finish({ type: "page-error", reason }),

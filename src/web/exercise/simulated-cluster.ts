@@ -17,22 +17,15 @@ export interface ClusterSettings extends Settings {
 
 /** The page keeps showing the previous network until this one is connected, but at most this long. That avoids flicker. */
 const MAX_STALE_VIEW_MS = 1_000;
+/** By the function that the nodes run. Generous, since this network is not run a second time to make sure. */
+const MAX_SILENCE_MS = { visitors: 8_000, builtIn: 60_000 } as const;
 
 export class SimulatedCluster {
 	/** Includes the links that the visitor has cut since the start. */
 	settings: ClusterSettings;
 	/** What is wrong, with the visitor's function or with the page; "" if nothing is. */
 	error = "";
-	readonly #worker = new FunctionWorker({
-		onReport: (report) => this.#handleReport(report),
-		onSilence: () =>
-			this.#fail(
-				this.settings.usesVisitorsFunction
-					? "The nodes have stopped: either your function does not return, or this device is too busy."
-					: "The nodes have stopped, because this device is too busy.",
-			),
-		onCrash: (reason) => this.#fail(describeFailure({ type: "page-error", reason })),
-	});
+	readonly #worker: FunctionWorker;
 	#phase: "starting" | "running" | "ended" = "starting";
 	readonly #clearViewTimer = setTimeout(() => network.apply("nodes", []), MAX_STALE_VIEW_MS);
 	/** Resolvers of the rumour commands that the worker has not answered yet, oldest first. */
@@ -40,6 +33,12 @@ export class SimulatedCluster {
 
 	constructor(settings: ClusterSettings) {
 		this.settings = settings;
+		const { usesVisitorsFunction: isOwn } = settings;
+		this.#worker = new FunctionWorker(isOwn ? MAX_SILENCE_MS.visitors : MAX_SILENCE_MS.builtIn, {
+			onReport: (report) => this.#handleReport(report),
+			onSilence: () => this.#fail(`The nodes have stopped: ${isOwn ? "your function does not return, or " : ""}this device is too busy.`),
+			onCrash: (reason) => this.#fail(describeFailure({ type: "page-error", reason })),
+		});
 		this.#start().catch((error: Error) => this.#fail(describeFailure({ type: "page-error", reason: error.message })));
 	}
 

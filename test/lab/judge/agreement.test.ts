@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The rules of the exercise in the page agree with the judge's checks: for a correct function, the
 // function with gaps, and common mistakes. The judge runs in virtual time here.
 import { describe, expect, test } from "vitest";

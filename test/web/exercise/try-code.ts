@@ -7,8 +7,10 @@ import { type Feedback, feedbackOn } from "../../../src/web/exercise/feedback.ts
 import type { Language, Task } from "../../../src/web/exercise/functions.ts";
 import { loadJavaScript } from "../../../src/web/exercise/load-javascript.ts";
 import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "../../../src/web/exercise/loaded-function.ts";
+import { isLong } from "../../long.ts";
 
-export const LANGUAGES: readonly Language[] = ["js", "py"];
+/** Python takes many times as long. */
+export const LANGUAGES: readonly Language[] = isLong ? ["js", "py"] : ["js"];
 export const NO_OBSERVER = { onCall: (): void => {}, onReturn: (): void => {} };
 
 let python: Promise<Python> | undefined;
