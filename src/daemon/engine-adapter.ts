@@ -19,6 +19,8 @@ const MAX_CLAIM_WAIT_SECONDS = 3;
 const MIN_ENGINE_EXPONENT = 1_300;
 /** The core requests only checks that should be short (secondsPerCheck), but the estimate may be wrong, or the machine busy. */
 const CLAIM_TIMEOUT_MS = 300_000;
+/** A shorter test reports its progress within a second or so. */
+const MIN_SLOW_START_TEST_SECONDS = 3_600;
 
 interface RunningTest {
 	readonly exponent: number;
@@ -83,10 +85,17 @@ export class EngineAdapter {
 		return this.#searchTests.get(exponent)?.overallProgress?.done ?? 0;
 	}
 
-	/** The tests that have reported progress, for GET /state. */
+	/** The tests that have reported progress or will take long, for GET /state. */
 	running(): TestingState[] {
-		const searches = [...this.#searchTests.values()].flatMap((test) => testingState(test, "search") ?? []);
+		const searches = [...this.#searchTests.values()].flatMap((test) => testingState(test, "search") ?? this.#startingState(test) ?? []);
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
+	}
+
+	/** Before its first report, a long test spends a while measuring the speed of the machine. Null for a short test. */
+	#startingState({ exponent }: RunningTest): TestingState | null {
+		const secondsToGo = this.#dependencies.searchEngine.estimateSeconds(exponent);
+		if (secondsToGo < MIN_SLOW_START_TEST_SECONDS) return null;
+		return testingState({ exponent, overallProgress: { exponent, stage: "TF", step: "tuning", done: 0, secondsToGo } }, "search");
 	}
 
 	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {

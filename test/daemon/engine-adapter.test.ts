@@ -86,6 +86,13 @@ test("shows the running tests with their progress and remaining time", async () 
 	expect(adapter.running()).toEqual([]);
 });
 
+test("shows a test of a month before its first report", () => {
+	const { adapter } = start(new FakeEngine({ secondsPerTest: 2_592_000 }));
+	adapter.test(521);
+	expect(adapter.running()).toMatchObject([{ exponent: 521, step: "tuning", done: 0, to_go: 2_592_000 }]);
+	adapter.cancelAll();
+});
+
 test("an error of the engine is reported, and answers the test", async () => {
 	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);

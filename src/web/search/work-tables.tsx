@@ -49,7 +49,7 @@ function workRows(node: NodeRecord) {
 			<td>{test ? [`${stageVerb(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
 			<td>
 				{test && <progress value={test.stage_done} aria-label={`Test of exponent ${test.exponent}`} />}
-				{test && ` ${describeStage(test)}`}
+				{test && [" ", <span class="share">{describeStage(test)}</span>]}
 			</td>
 			<td>{test && formatDuration(test.to_go)}</td>
 			<td>{state && row === 0 && formatCompact(state.search.tests_per_second ?? 0)}</td>
@@ -64,7 +64,7 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 	return (
 		<figure class="reservations">
 			<figcaption>
-				Other reserved exponents <span class="soft">they stay with their machine while it is switched off</span>
+				Other reserved exponents <span class="soft">(kept while their machine is switched off)</span>
 			</figcaption>
 			<div class="table" role="region" aria-label="Other reserved exponents" tabIndex={0}>
 				<table>
@@ -75,7 +75,7 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 								<th scope="row">{formatInt(exponent)}</th>
 								<td>{holder}</td>
 								<td>
-									<progress value={done} aria-label={`Test of exponent ${exponent}`} /> {formatShare(done)}
+									<progress value={done} aria-label={`Test of exponent ${exponent}`} /> <span class="share">{formatShare(done)}</span>
 								</td>
 								<td>{nowSeconds() - lastSeen < PRESENT_SECONDS ? "now" : `${formatDuration(nowSeconds() - lastSeen)} ago`}</td>
 							</tr>
