@@ -14,6 +14,10 @@ export interface ConnectionInfo {
 	readonly swarmKey?: string | undefined;
 	/** Only for a browser: the name that its user has chosen. It is not verified. */
 	readonly name?: string | undefined;
+	/** Whether the other end is a visitor: a node in a browser, connected by a WebSocket. */
+	readonly isVisitor?: boolean | undefined;
+	/** Whether it is a visitor in a room, where many honest devices share one network or even one address. */
+	readonly isInRoom?: boolean | undefined;
 	/** Whether another node relays the connection. The host is then that of the relay. */
 	readonly isRelayed?: boolean | undefined;
 }

@@ -89,6 +89,7 @@ export const SHARED_OPTIONS = {
 	},
 	"network-key": { help: "key file from gimps-node key; only nodes with the same key can connect", read: parse.networkKey },
 	"max-links": { help: "maximum number of connections to peers", fallback: String(MAX_LINKS), read: parse.integer(1, 65_535) },
+	"remote-room": flagOption("with --visitors: accept many visitors from one public address or network, as from a private one"),
 	"max-line-kib": kibOption("longest line accepted from a peer, in KiB", lineLimitBytes, 16_384),
 	"max-queue-kib": kibOption("maximum data queued for one peer, in KiB", linkQueueLimitBytes, 1_048_576),
 	"log-level": { help: `lowest level to log: ${LOG_LEVELS.join(", ")}`, fallback: "info", read: parse.oneOf(LOG_LEVELS) },

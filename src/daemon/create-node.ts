@@ -88,6 +88,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	// Network: the transport owns the connections. Most events on a connection ("link") become inputs of the core.
 	const limits = {
 		linkLimit: config["max-links"],
+		remoteRooms: config["remote-room"],
 		lineLimitBytes: config["max-line-kib"] * 1_024,
 		linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
 	};
@@ -111,6 +112,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 				feed({ type: "closed", link, reason });
 			},
 			refused: (host, reason) => recorder.onConnectionRefused(host, reason),
+			visitorRefused: (connection, reason) => recorder.onVisitorRefused(connection, reason),
 		},
 	);
 	// Messages pass through the conditioner, with which the user of a local cluster can delay them or cut a link. Normally it just passes them on.

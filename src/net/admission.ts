@@ -4,7 +4,7 @@
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
-import { MAX_RATE_LIMITED_SOURCES, type TransportLimits } from "./limits.ts";
+import { MAX_RATE_LIMITED_SOURCES, ROOM_CONNECTION_RATE, type TransportLimits } from "./limits.ts";
 
 export class ConnectionGate {
 	readonly #limits: TransportLimits;
@@ -18,16 +18,18 @@ export class ConnectionGate {
 	}
 
 	/** Counts a new connection against the rate limit of its source. Returns why it is refused, or undefined if it is not. */
-	check(host: string, nowMs: number): string | undefined {
+	check(host: string, nowMs: number, isInRoom = false): string | undefined {
 		if (isExempt(host, this.#limits)) return undefined;
 		const source = sourceOf(host);
 		if (nowMs < (this.#bans.get(source) ?? 0)) return "banned";
 		this.#bans.delete(source);
 
 		const { inboundPerSecond } = this.#limits;
-		const bucket = this.#buckets.get(source) ?? new TokenBucket(nowMs, { burst: inboundPerSecond, perSecond: inboundPerSecond });
-		this.#buckets.delete(source);
-		this.#buckets.set(source, bucket);
+		const key = isInRoom ? `room ${source}` : source;
+		const rate = isInRoom ? ROOM_CONNECTION_RATE : { burst: inboundPerSecond, perSecond: inboundPerSecond };
+		const bucket = this.#buckets.get(key) ?? new TokenBucket(nowMs, rate);
+		this.#buckets.delete(key);
+		this.#buckets.set(key, bucket);
 		dropOldest(this.#buckets, MAX_RATE_LIMITED_SOURCES);
 		return bucket.take(nowMs) ? undefined : "too many connections a second";
 	}

@@ -3,8 +3,11 @@
 // - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. The network with the most links loses one first.
 // - A new link has a few seconds to send its first message. Within a network, links that are still "silent" after that are evicted first.
 // - Some links are protected: the most recently useful, the fastest, and about half of the rest, preferring the oldest of each network.
+// Visitors (browsers) come in crowds, which changes two rules:
+// - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to them, and they do not count towards those limits.
+// - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or a crowd that is too large would keep evicting itself.
 import { networkOf, sourceOf } from "../common/address.ts";
-import type { Credit } from "../common/connection.ts";
+import type { ConnectionInfo, Credit } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "./limits.ts";
 
@@ -12,6 +15,7 @@ interface Slot {
 	readonly link: number;
 	readonly source: string;
 	readonly network: string;
+	readonly isInRoom: boolean;
 	readonly openedAtMs: number;
 	/** True until the link sends a valid message. */
 	isSilent: boolean;
@@ -20,6 +24,8 @@ interface Slot {
 	/** Infinity until the link answers a PING. */
 	minPingMs: number;
 }
+
+type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 
 /** The property by which links are grouped, so that the largest group loses a link. */
 type Grouping = "source" | "network";
@@ -41,30 +47,37 @@ export class ConnectionSlots {
 	}
 
 	/** Frees a slot for a connection from this host, if necessary. Returns why the connection is refused, or any evicted link, which the caller must close. */
-	makeRoom(host: string, slotCount: number, nowMs: number): { readonly refusal?: string; readonly evicted?: number } {
+	makeRoom(
+		{ host, isVisitor, isInRoom }: Client,
+		slotCount: number,
+		nowMs: number,
+	): { readonly refusal?: string; readonly evicted?: number } {
 		const { linksPerSource, linksPerNetwork } = this.#limits;
 		const newcomer = { source: sourceOf(host), network: networkOf(host) };
 		const all = [...this.#slots.values()];
-		const sameNetwork = all.filter(({ network }) => network === newcomer.network);
+		const sameNetwork = all.filter((slot) => slot.network === newcomer.network && !slot.isInRoom);
 		const sameSource = sameNetwork.filter(({ source }) => source === newcomer.source);
-		const isLimited = !isExempt(host, this.#limits);
+		const isLimited = isInRoom !== true && !isExempt(host, this.#limits);
 		if (isLimited && sameSource.length >= linksPerSource) return { refusal: "too many links of one address" };
 		const isNetworkFull = isLimited && sameNetwork.length >= linksPerNetwork;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
-		const candidates = isNetworkFull ? evictable(sameNetwork, newcomer, "source", nowMs) : evictable(all, newcomer, "network", nowMs);
+		const candidates =
+			isVisitor === true
+				? evictableForVisitor(isNetworkFull ? sameNetwork : all, newcomer, nowMs)
+				: evictable(isNetworkFull ? sameNetwork : all, newcomer, isNetworkFull ? "source" : "network", nowMs);
 		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
 		const evicted = newest[Math.floor(Math.random() * newest.length)]?.link;
-		if (evicted === undefined) return { refusal: "too many links" };
+		if (evicted === undefined) return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
 		this.remove(evicted);
 		return { evicted };
 	}
 
 	/** Gives a new link its slot. If too many links are now silent, evicts one of them and returns it, and the caller must close it. */
-	add(link: number, host: string, nowMs: number): number | undefined {
-		const slot = { link, source: sourceOf(host), network: networkOf(host), openedAtMs: nowMs };
+	add(link: number, { host, isInRoom = false }: Client, nowMs: number): number | undefined {
+		const slot = { link, source: sourceOf(host), network: networkOf(host), isInRoom, openedAtMs: nowMs };
 		this.#slots.set(link, { ...slot, isSilent: true, usefulAtMs: -Infinity, minPingMs: Infinity });
-		const evicted = isExempt(host, this.#limits) ? undefined : this.#silent.enter(link, host);
+		const evicted = isInRoom || isExempt(host, this.#limits) ? undefined : this.#silent.enter(link, host);
 		if (evicted !== undefined) this.remove(evicted);
 		return evicted;
 	}
@@ -99,11 +112,29 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 	const maxSize = Math.max(...eligible.map(groupSize));
 	const candidates = eligible.filter((slot) => groupSize(slot) === maxSize);
 
-	const overdue = candidates.filter(({ isSilent, openedAtMs }) => isSilent && nowMs - openedAtMs >= FIRST_MESSAGE_GRACE_MS);
+	const overdue = candidates.filter((slot) => isOverdue(slot, nowMs));
 	if (overdue.length > 0) return overdue;
 	// Links that still have time for their first message are evicted only as a last resort.
 	const active = candidates.filter(({ isSilent }) => !isSilent);
 	return active.length > 0 ? active : candidates;
+}
+
+/** Returns the links that a visitor may evict: silent ones, or those of a network or source that would still have no fewer links than the visitor's. */
+function evictableForVisitor(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
+	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));
+	if (overdue.length > 0) return overdue;
+	const ofLargerGroups = (among: readonly Slot[], grouping: Grouping): Slot[] => {
+		const groups = Map.groupBy(among, (slot) => slot[grouping]);
+		const ownSize = groups.get(newcomer[grouping])?.length ?? 0;
+		return evictable(among, newcomer, grouping, nowMs).filter((slot) => groups.get(slot[grouping])!.length > ownSize + 1);
+	};
+	const ofLargerNetworks = ofLargerGroups(slots, "network");
+	const sameNetwork = slots.filter(({ network }) => network === newcomer.network);
+	return ofLargerNetworks.length > 0 ? ofLargerNetworks : ofLargerGroups(sameNetwork, "source");
+}
+
+function isOverdue({ isSilent, openedAtMs }: Slot, nowMs: number): boolean {
+	return isSilent && nowMs - openedAtMs >= FIRST_MESSAGE_GRACE_MS;
 }
 
 /** Filters out the protected links. A silent link is never protected. The slots must be sorted oldest first. */

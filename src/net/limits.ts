@@ -35,6 +35,8 @@ export const DEFAULT_LIMITS = {
 	bannedHostsLimit: 10_000,
 	/** Exempts this machine from bans and per-host limits: a cluster starts many nodes at once, and one faulty program must not lock out the others. */
 	loopbackExempt: true,
+	/** Visitors from private addresses count as a room, to which the limits per address and network do not apply. This extends that to public addresses. */
+	remoteRooms: false,
 };
 
 export type TransportLimits = Readonly<typeof DEFAULT_LIMITS>;
@@ -47,6 +49,9 @@ export const MAX_DISCARDED_BYTES = 128 * 1024;
 
 /** A new link that is silent for longer is among the first to be closed when room is needed. Enough for two round trips to anywhere and a lost packet. */
 export const FIRST_MESSAGE_GRACE_MS = 3_000;
+
+/** New connections of visitors from one address of a room. When the node restarts, all phones behind a router come back within seconds. */
+export const ROOM_CONNECTION_RATE = { burst: 2 * MAX_LINKS, perSecond: 32 };
 
 /** Addresses whose rate of new connections is remembered: far more than normally connect within a second. */
 export const MAX_RATE_LIMITED_SOURCES = 1024;

@@ -2,8 +2,8 @@
 // and enforces the limits of limits.ts. It does not parse lines, does not know which node is behind a link, and dials only when asked to.
 // Events are never emitted synchronously from a method, except from accept(). No line follows hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, isLoopback, keyOfAddress, type Reach } from "../common/address.ts";
-import type { Credit, LinkInfo } from "../common/connection.ts";
+import { type Address, isLoopback, keyOfAddress, type Reach, reachOf } from "../common/address.ts";
+import type { ConnectionInfo, Credit, LinkInfo } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
@@ -26,6 +26,8 @@ interface TransportOptions extends Address {
 }
 
 interface TransportEvents extends Pick<ConnectorDependencies, "dialFailed" | "refused"> {
+	/** Called instead of refused() for a visitor. */
+	visitorRefused?(connection: ConnectionInfo, reason: string): void;
 	opened(info: LinkInfo): void;
 	/** One complete line without its end. The string may share the memory of the received chunk. */
 	line(link: number, line: string): void;
@@ -84,13 +86,15 @@ export class Transport {
 		return this.#limits.lineLimitBytes;
 	}
 
-	/** Adds an inbound connection that was opened elsewhere, such as a browser's WebSocket. The usual limits apply. */
+	/** Adds an inbound connection that was opened elsewhere, such as a browser's WebSocket. The usual limits apply, except in a room (connection-slots.ts). */
 	accept(connection: Connection): void {
-		const { stream, host } = connection;
-		const reason = this.#gate.check(host, performance.now());
-		if (this.#stopping === undefined && reason === undefined) return this.#admit(connection);
-		stream.destroy();
-		if (reason !== undefined) this.#events.refused(host, reason);
+		const { stream, host, isVisitor } = connection;
+		if (this.#stopping !== undefined) return void stream.destroy();
+		const isInRoom = isVisitor === true && (this.#limits.remoteRooms || reachOf(host) !== "public");
+		const classified = isInRoom ? { ...connection, isInRoom } : connection;
+		const reason = this.#gate.check(host, performance.now(), isInRoom);
+		if (reason === undefined) this.#admit(classified);
+		else this.#refuse(classified, reason);
 	}
 
 	/** Starts to announce this node in the DHT and to search for others. Does nothing without DHT options. */
@@ -159,16 +163,18 @@ export class Transport {
 
 	/** If all slots are taken, either another link is closed or this connection is refused. */
 	#admit(connection: Connection): void {
-		const { stream, direction, host } = connection;
 		// dial() has already checked that there is room.
-		if (direction === "dialled") return this.#open(connection);
-		const { refusal, evicted } = this.#slots.makeRoom(host, this.#inboundSlotCount, performance.now());
-		if (refusal !== undefined) {
-			stream.destroy();
-			return this.#events.refused(host, refusal);
-		}
+		if (connection.direction === "dialled") return this.#open(connection);
+		const { refusal, evicted } = this.#slots.makeRoom(connection, this.#inboundSlotCount, performance.now());
+		if (refusal !== undefined) return this.#refuse(connection, refusal);
 		if (evicted !== undefined) this.#links.get(evicted)?.destroy("gives way to a newcomer");
 		this.#open(connection);
+	}
+
+	#refuse({ stream, ...info }: Connection, reason: string): void {
+		stream.destroy();
+		if (info.isVisitor === true) this.#events.visitorRefused?.(info, reason);
+		else this.#events.refused(info.host, reason);
 	}
 
 	#open({ stream, ...details }: Connection): void {
@@ -184,7 +190,7 @@ export class Transport {
 		});
 		this.#links.set(info.link, link);
 		this.#events.opened(info);
-		const evicted = info.direction === "dialled" ? undefined : this.#slots.add(info.link, info.host, performance.now());
+		const evicted = info.direction === "dialled" ? undefined : this.#slots.add(info.link, info, performance.now());
 		if (evicted !== undefined) this.#links.get(evicted)?.destroy("silent while others wait");
 	}
 

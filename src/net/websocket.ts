@@ -19,7 +19,7 @@ export function acceptWebSockets(transport: Pick<Transport, "lineLimitBytes" | "
 			const host = parseHost(clientHost) ?? clientHost;
 			const address = formatAddress({ host, port: request.socket.remotePort ?? 0 });
 			const name = visitorName(request.url?.split("?")[1] ?? "");
-			transport.accept({ stream: toByteStream(webSocket), direction: "accepted", address, host, name });
+			transport.accept({ stream: toByteStream(webSocket), direction: "accepted", address, host, name, isVisitor: true });
 		});
 }
 

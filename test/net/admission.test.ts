@@ -48,11 +48,11 @@ class Listener {
 	}
 
 	/** Connects a host a millisecond later. Returns the number of the link, or why it was refused. Unless it is silent, it sends a valid message at once. */
-	connect(host: string, isSilent = false): number | string {
+	connect(host: string, isSilent = false, isVisitor = false): number | string {
 		nowMs++;
 		const { opened, refused } = this.#endpoint;
 		const links = opened.length;
-		const stream = this.#endpoint.connected(host);
+		const stream = this.#endpoint.connected(host, undefined, isVisitor);
 		if (opened.length === links) return refused.at(-1).reason;
 		const { link } = opened.at(-1);
 		this.#streams.set(link, stream);
@@ -63,6 +63,11 @@ class Listener {
 	/** Connects these hosts. Returns the numbers of the links that were accepted. */
 	connectAll(hosts: readonly string[]): number[] {
 		return hosts.map((host) => this.connect(host)).filter((link) => typeof link === "number");
+	}
+
+	/** Connects visitors from these hosts. Returns the reasons of all refusals. */
+	visit(hosts: readonly string[], isSilent = false): string[] {
+		return hosts.map((host) => this.connect(host, isSilent, true)).filter((link) => typeof link === "string");
 	}
 
 	/** Connects a host. Returns the links that were evicted to make room for it. */
@@ -247,5 +252,61 @@ describe("connections", () => {
 		const listener = await listen(limits);
 		for (const last of [1, 2, 3, 1, 4]) listener.transport.ban(`192.0.2.${last}`, 1_000);
 		expect([1, 2, 3, 4].filter((last) => listener.connect(`192.0.2.${last}`) === "banned")).toEqual([1, 3, 4]);
+	});
+});
+
+describe("visitors, with the default limits,", () => {
+	const onNetwork = (network: string, count: number): string[] => Array.from({ length: count }, (_, host) => `${network}.${host + 1}`);
+	const behindRouter = (address: string, count: number): string[] => Array<string>(count).fill(address);
+	const open = async (limits: Partial<TransportLimits> = {}): Promise<Listener> => new Listener(await endpoints.listening(limits));
+
+	it.for([
+		["on one Wi-Fi", onNetwork("192.168.7", 120)],
+		["behind one router", behindRouter("10.9.0.2", 120)],
+		["on a Wi-Fi of two networks", onNetwork("10.0.0", 60).flatMap((host) => [host, host.replace("10.0.0", "10.0.1")])],
+	] as const)("%s fill all inbound slots at once, and the rest is refused without evicting anybody", async ([, hosts]) => {
+		for (const isSilent of [false, true]) {
+			const listener = await open();
+			expect(listener.visit(hosts, isSilent)).toEqual(Array(8).fill("too many links"));
+			expect(listener.open).toHaveLength(112);
+		}
+	});
+
+	it("leave room for a node of their own network and address", async () => {
+		const listener = await open();
+		listener.visit([...onNetwork("192.168.7", 50), ...behindRouter("192.168.7.1", 50)]);
+		expect(listener.connect("192.168.7.1")).toBeTypeOf("number");
+		expect(listener.open).toHaveLength(101);
+	});
+
+	it("cannot keep others out by taking all slots from one address", async () => {
+		const listener = await open();
+		listener.visit(behindRouter("192.168.7.200", 112));
+		expect(listener.visit([...onNetwork("192.168.7", 20), ...onNetwork("192.168.8", 10)])).toEqual([]);
+		expect(listener.connect("198.51.100.1")).toBeTypeOf("number");
+		expect(listener.visit(["192.168.7.200"])).toEqual(["too many links"]);
+	});
+
+	it("replace those that never sent a message", async () => {
+		const listener = await open();
+		listener.visit(onNetwork("192.168.7", 112), true);
+		nowMs += FIRST_MESSAGE_GRACE_MS;
+		expect(listener.visit(["192.168.7.200"])).toEqual([]);
+	});
+
+	it("from the internet are limited like other peers, unless remote rooms are allowed", async () => {
+		const hosts = [...behindRouter("203.0.113.1", 50), ...onNetwork("198.51.100", 50)];
+		const strict = await open({ inboundPerSecond: UNLIMITED });
+		expect(new Set(strict.visit(hosts))).toEqual(new Set(["too many links of one address", "too many links of one network"]));
+		expect(strict.open).toHaveLength(8 + 28);
+		const generous = await open({ remoteRooms: true });
+		expect(generous.visit(hosts)).toEqual([]);
+		expect(generous.open).toHaveLength(100);
+	});
+
+	it("can be banned in a room, too", async () => {
+		const listener = await open();
+		listener.transport.ban("192.168.7.1", 1_000);
+		expect(listener.visit(["192.168.7.1", "192.168.7.2"])).toEqual(["banned"]);
 	});
 });

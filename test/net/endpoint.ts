@@ -45,6 +45,7 @@ export class Endpoint {
 				},
 				closed: (link, reason) => this.#record(this.closed, { link, reason }),
 				refused: (host, reason) => this.#record(this.refused, { host, reason }),
+				visitorRefused: ({ host }, reason) => this.#record(this.refused, { host, reason }),
 			},
 		);
 	}
@@ -58,7 +59,7 @@ export class Endpoint {
 	}
 
 	/** Connects an in-memory stream as if it came from `host`. The transport receives what is pushed into it, and calls `read` when it can take more. */
-	connected(host = "127.0.0.1", read: (stream: Duplex) => void = () => {}): Duplex {
+	connected(host = "127.0.0.1", read: (stream: Duplex) => void = () => {}, isVisitor = false): Duplex {
 		const stream: Duplex = new Duplex({
 			allowHalfOpen: false,
 			read: () => read(stream),
@@ -68,7 +69,13 @@ export class Endpoint {
 				stream.destroy();
 			},
 		});
-		this.transport.accept({ stream, direction: "accepted", address: formatAddress({ host, port: 1 }), host });
+		this.transport.accept({
+			stream,
+			direction: "accepted",
+			address: formatAddress({ host, port: 1 }),
+			host,
+			...(isVisitor && { isVisitor }),
+		});
 		return stream;
 	}
 

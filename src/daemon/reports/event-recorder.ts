@@ -1,6 +1,7 @@
 // Observes a daemon: the driver passes each output of the core to performed(), which turns it into log lines, counters, and entries of the message log
 // that the HTTP API serves. It never influences the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
 import { sourceOf } from "../../common/address.ts";
+import type { ConnectionInfo } from "../../common/connection.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import type { MessageEntry } from "../../http/contract.ts";
 import { KEY_REASONS } from "../../net/handshake.ts";
@@ -103,6 +104,17 @@ export class EventRecorder {
 		this.#wrongKeyWarnings.delete(source);
 		this.#wrongKeyWarnings.set(source, this.#now());
 		dropOldest(this.#wrongKeyWarnings, MAX_WRONG_KEY_HOSTS);
+	}
+
+	onVisitorRefused({ host, isInRoom }: ConnectionInfo, reason: string): void {
+		increment(this.messageLog.counts.connections_refused, reason);
+		const hint =
+			reason === "too many links"
+				? "--max-links makes room for more"
+				: isInRoom !== true && reason !== "banned"
+					? "if a whole room has this address or network, give --remote-room"
+					: undefined;
+		this.write("visitor-refused", { host, reason, hint });
 	}
 
 	/** A connection has ended in the middle of a line. `hint` is given if that looks like a mistake in somebody's own node; only then is it reported. */

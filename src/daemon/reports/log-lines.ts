@@ -119,6 +119,7 @@ export const LOG_LINES = {
 		banned: { isRateLimited: true, sentence: "banned {host} for {minutes} min" },
 		"claim-refuted": { isRateLimited: true, counter: "claims_refuted", sentence: "refuted {originator}: 2^{exponent} - 1 is not prime" },
 		"outsider-refused": { text: "not of this network", isRateLimited: true, sentence: "refused {host} of another network: {reason}" },
+		"visitor-refused": { isRateLimited: true, sentence: "refused a visitor from {host}: {reason}[ ({hint})]" },
 		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
 		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },

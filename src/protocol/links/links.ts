@@ -228,13 +228,16 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/**
-	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this machine, or a relay). They go only to the link if its peer
-	 * is unknown, or if a peer supplied the dialled address, since that peer could otherwise get an innocent host banned.
+	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this machine, a relay, or the router of a room). They go
+	 * only to the link if its peer is unknown, or if a peer supplied the dialled address, since that peer could otherwise get an innocent host
+	 * banned.
 	 */
 	#offenderFor({ peer, opened }: PeerLink): string {
 		const isLearned = opened.direction === "dialled" && this.addressBook.learnedFrom(opened.address) !== null;
 		if (peer === null || isLearned) return `link ${opened.link}`;
-		return opened.loopback || opened.isRelayed === true ? `node ${peer}` : opened.host;
+		const isRoomsRouter =
+			opened.isInRoom === true && [...this.values()].some((other) => other.opened.host === opened.host && other.peer !== peer);
+		return opened.loopback || opened.isRelayed === true || isRoomsRouter ? `node ${peer}` : opened.host;
 	}
 
 	/** Closes silent links, and duplicate links whose time is up. Called each time the base protocol checks for silent peers. */
