@@ -3,6 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
+import { polyfills, TARGETS, tooOldNotice } from "./compatibility/oldest-browsers.ts";
 import { licensesOf } from "./licenses.ts";
 
 function compress(content: string | Buffer): string {
@@ -81,9 +82,7 @@ export default defineConfig(({ mode }) => {
 		build: {
 			outDir: `../../dist/${isStandalone ? "standalone" : "page"}`,
 			emptyOutDir: true,
-			target: "es2023",
-			// This target predates light-dark(), so Vite replaces that function, which not every browser understands on a canvas.
-			cssTarget: "chrome119",
+			target: TARGETS,
 			assetsInlineLimit: 0,
 			modulePreload: { polyfill: false },
 			rollupOptions: { checks, input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"] },
@@ -91,9 +90,9 @@ export default defineConfig(({ mode }) => {
 		// Chromium does not load module workers for a page opened from disk.
 		worker: {
 			format: isStandalone ? ("iife" as const) : ("es" as const),
-			plugins: () => [browserRuntime, listFiles],
+			plugins: () => [polyfills, browserRuntime, listFiles],
 			rollupOptions: { checks },
 		},
-		plugins: [listFiles, isStandalone && singleFile, licenses(isStandalone)],
+		plugins: [polyfills, tooOldNotice(isStandalone), listFiles, isStandalone && singleFile, licenses(isStandalone)],
 	};
 });
