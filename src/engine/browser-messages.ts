@@ -1,10 +1,11 @@
 // The messages between a node in a browser (src/web/join) and the web worker that runs its primality tests (browser/worker.ts).
+import type { SequenceState } from "./saves/save-file.ts";
 
 export type ToEngine =
 	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }
 	/** Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported, or null. */
-	| { readonly type: "test"; readonly exponent: number; readonly resume: unknown }
+	| { readonly type: "test"; readonly exponent: number; readonly resume: SequenceState | null }
 	| { readonly type: "cancel"; readonly exponent: number }
 	/** Pauses all tests, or resumes them. */
 	| { readonly type: "rest"; readonly isResting: boolean };
@@ -13,7 +14,7 @@ export type FromEngine =
 	/** done: completed share of the test, 0 to 1. */
 	| { readonly type: "progress"; readonly exponent: number; readonly done: number; readonly secondsToGo: number }
 	/** A state from which the test can be resumed later. */
-	| { readonly type: "state"; readonly exponent: number; readonly state: unknown }
+	| { readonly type: "state"; readonly exponent: number; readonly state: SequenceState }
 	| {
 			readonly type: "tested";
 			readonly exponent: number;

@@ -1,80 +1,97 @@
-// The database of a visitor's node, with a stand-in for IndexedDB.
+// The database of a visitor's node, while the browser closes it, deletes it, or shares it between tabs.
+import { forceCloseDatabase, IDBDatabase, IDBObjectStore } from "fake-indexeddb";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Records } from "../../src/node/driver.ts";
+import { identityOf } from "../../src/web/join/signatures.ts";
+import { newBrowserProfile, openStorage, type VisitorStorage } from "./stored-visitor.ts";
 
-interface Storage {
-	store(change: Records): Promise<void>;
-	get(name: string): Promise<unknown>;
-	set(name: string, value: unknown): Promise<void>;
-	isTakenOver(): Promise<boolean>;
-}
+const changeOf = (seq: number, hash = `HASH ${seq}`) => ({
+	batches: [{ batch: { key: "KEY", seq, prev: "", time: 0, records: [], sig: "" }, hash }],
+});
+const journalOf = (storage: VisitorStorage) => storage.restoreState().search?.journals[0];
+const point = { iteration: 3, shift: 1, residue: Uint8Array.of(1, 2) };
+const SAVED_TEST = { kind: "LL", exponent: 13, current: point, verified: point } as const;
 
-const batch = { key: "KEY", seq: 1, prev: "", time: 0, records: [], sig: "" };
-const stored = new Map<string, unknown>();
-let isDiskFull = false;
-
-beforeEach(() => {
-	stored.clear();
-	isDiskFull = false;
-	vi.stubGlobal("indexedDB", { open: () => succeeding({ transaction }) });
+let indexedDB: ReturnType<typeof newBrowserProfile>;
+beforeEach(() => void (indexedDB = newBrowserProfile()));
+afterEach(() => {
+	vi.unstubAllGlobals();
+	vi.restoreAllMocks();
 });
 
-afterEach(() => void vi.unstubAllGlobals());
+test("the node goes on storing after the browser has closed its connection", async () => {
+	const transactions = vi.spyOn(IDBDatabase.prototype, "transaction");
+	const storage = await openStorage();
+	for (const seq of [1, 2]) {
+		forceCloseDatabase(transactions.mock.contexts.at(-1) as never);
+		await storage.store(changeOf(seq), true);
+		expect(await storage.isTakenOver()).toBe(false);
+	}
+	expect(journalOf(await openStorage())).toMatchObject({ seq: 2, hash: "HASH 2" });
+});
 
-/** Returns a request that succeeds before any timer fires. */
-function succeeding(result: unknown): EventTarget {
-	const request = Object.assign(new EventTarget(), { result });
-	queueMicrotask(() => request.dispatchEvent(new Event("success")));
-	return request;
-}
+test("a database that the browser has deleted is written again, with the key and the whole journal", async () => {
+	const storage = await openStorage();
+	storage.saveTest(SAVED_TEST);
+	await storage.store(changeOf(1), true);
+	await new Promise((resolve) => indexedDB.deleteDatabase("gimps-node").addEventListener("success", resolve));
+	expect(await storage.isTakenOver()).toBe(false);
+	await storage.store(changeOf(2), true);
+	const next = await openStorage();
+	expect([next.seed, next.unfinishedTest, journalOf(next)?.seq]).toEqual([storage.seed, SAVED_TEST, 2]);
+});
 
-/** Returns a transaction that ends after its requests. Its writes are stored unless it is aborted. */
-function transaction(): EventTarget {
-	const target = new EventTarget();
-	const writes = new Map<string, unknown>();
-	let isAborted = isDiskFull;
-	setTimeout(() => {
-		if (!isAborted) for (const [key, value] of writes) stored.set(key, value);
-		target.dispatchEvent(new Event(isAborted ? "abort" : "complete"));
-	});
-	const objectStore = () => ({
-		getAll: () => succeeding([]),
-		get: (name: string) => succeeding(stored.get(name)),
-		put: (value: unknown, key: string | readonly [string, number]) => writes.set(String(key), value),
-	});
-	return Object.assign(target, { objectStore, abort: () => (isAborted = true) });
-}
-
-async function open(): Promise<Storage> {
-	// A static import would need the types of the DOM, which the tests do not have.
-	const { BrowserStorage } = await vi.importActual<{ BrowserStorage: { open(): Promise<Storage> } }>("../../src/web/join/storage.ts");
-	return BrowserStorage.open();
-}
+test("the key and durable changes ask the browser for strict durability", async () => {
+	const transactions = vi.spyOn(IDBDatabase.prototype, "transaction");
+	const lastDurability = () => transactions.mock.lastCall?.[2]?.durability;
+	const storage = await openStorage();
+	expect(lastDurability()).toBe("strict");
+	await storage.store(changeOf(1), false);
+	expect(lastDurability()).toBe("relaxed");
+	await storage.store(changeOf(2), true);
+	expect(lastDurability()).toBe("strict");
+});
 
 test("a batch whose write failed is stored when the write is repeated", async () => {
-	const storage = await open();
-	const change = { batches: [{ batch, hash: "HASH" }] };
-	isDiskFull = true;
-	await expect(storage.store(change)).rejects.toThrow("the browser's database failed");
-	isDiskFull = false;
-	await storage.store(change);
-	expect(stored.get("KEY,1")).toEqual({ page: batch, hash: "HASH" });
+	const storage = await openStorage();
+	const change = changeOf(1);
+	const put = vi.spyOn(IDBObjectStore.prototype, "put").mockImplementation(() => {
+		throw new DOMException("the disk is full", "QuotaExceededError");
+	});
+	await expect(storage.store(change, true)).rejects.toThrow("the disk is full");
+	put.mockRestore();
+	await storage.store(change, true);
+	expect(journalOf(await openStorage())?.seq).toBe(1);
 });
 
 test("only the tab that opened the database last can write, so two tabs cannot fork the journal", async () => {
-	const first = await open();
-	const second = await open();
-	await second.store({ batches: [{ batch, hash: "SECOND" }] });
-	await expect(first.store({ batches: [{ batch, hash: "FIRST" }] })).rejects.toThrow("the browser's database failed");
-	await expect(first.set("seed", "FIRST")).rejects.toThrow("the browser's database failed");
-	expect(stored.get("KEY,1")).toEqual({ page: batch, hash: "SECOND" });
+	const first = await openStorage();
+	const second = await openStorage();
+	await second.store(changeOf(1, "SECOND"), true);
+	await expect(first.store(changeOf(1, "FIRST"), true)).rejects.toThrow("the browser's database failed");
 	expect([await first.isTakenOver(), await second.isTakenOver()]).toEqual([true, false]);
+	expect(journalOf(await openStorage())?.hash).toBe("SECOND");
 });
 
-test("a database without an owner keeps its key, and can be written", async () => {
-	stored.set("seed", "SEED");
-	const storage = await open();
-	expect(await storage.get("seed")).toBe("SEED");
-	await storage.store({ batches: [{ batch, hash: "HASH" }] });
-	expect(stored.has("KEY,1")).toBe(true);
+test("a database of a later version is left alone, and the node runs from memory", async () => {
+	await new Promise((resolve) => indexedDB.open("gimps-node", 99).addEventListener("success", resolve));
+	const storage = await openStorage();
+	await storage.store(changeOf(1), true);
+	expect(journalOf(storage)?.seq).toBe(1);
+	expect(await indexedDB.databases()).toEqual([{ name: "gimps-node", version: 99 }]);
+});
+
+test("a damaged save is ignored", async () => {
+	const storage = await openStorage();
+	storage.saveTest({ ...SAVED_TEST, exponent: 31 });
+	await storage.isTakenOver();
+	expect((await openStorage()).unfinishedTest).toBeNull();
+});
+
+test("a key that has signed a wrong result is replaced at the next visit", async () => {
+	const storage = await openStorage();
+	const mistakes = [{ key: identityOf(storage.seed).publicKey, exponent: 11, time: 0 }];
+	await storage.store({ agenda: { tests: [], lostShare: 0, checks: [], disputes: [], mistakes } }, true);
+	const { seed } = await openStorage();
+	expect(seed).not.toEqual(storage.seed);
+	expect((await openStorage()).seed).toEqual(seed);
 });

@@ -136,6 +136,29 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		expect(await idOf("Cleo")).toBe(id);
 	});
 
+	test.for([
+		["its node", "**/node-worker-*.js", 'Promise.reject(new Error("out of luck"))', "out of luck"],
+		["its tests", "**/worker-*.js", 'throw new Error("out of luck")', "out of luck"],
+		["a broken download", "**/node-worker-*.js", "import './missing.js'", "could not be loaded"],
+	] as const)("an error in the worker of %s is shown", async ([, script, addition, shown]) => {
+		const context = await browser.newContext(PHONE);
+		await context.route(script, async (route) =>
+			route.fulfill({ contentType: "text/javascript", body: `${await (await route.fetch()).text()}\n;${addition}` }),
+		);
+		const page = await context.newPage();
+		await page.goto(`http://127.0.0.1:${visitors}/?name=Hal`);
+		await expect.poll(() => page.locator("main").innerText()).toMatch(new RegExp(`Your node has stopped.*not yours.*${shown}`, "s"));
+	});
+
+	test("a browser that is too old is told so, on each page", async () => {
+		const page = await (await browser.newContext(PHONE)).newPage();
+		await page.addInitScript("delete Array.prototype.toSorted");
+		for (const url of [`${visitors}/?name=Ida`, `${http}/`, `${http}/gossip.html`]) {
+			await page.goto(`http://127.0.0.1:${url}`);
+			expect(await page.locator("body").innerText()).toMatch(/^This browser is too old.*Safari 16\.4.*version\.$/);
+		}
+	});
+
 	test("a second tab takes the node over from the first, which can take it back", async () => {
 		const { page: first } = await open("Finn");
 		const id = await idOf("Finn");

@@ -87,8 +87,3 @@ test("if a shared run fails, the search is told and the claim is looked up", asy
 		{ type: "verdict", exponent, verdict: "known", outcome: null },
 	]);
 });
-
-test("a test that is cancelled while its saved state is being read does not start", async () => {
-	await perform("test", "cancel");
-	expect(toEngine).toEqual([{ type: "cancel", exponent }]);
-});

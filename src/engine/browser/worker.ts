@@ -43,11 +43,10 @@ addEventListener("message", ({ data }) => {
 });
 
 /** `resume` is the state that an unfinished test reported, or null. */
-async function test(exponent: number, resume: unknown, signal: AbortSignal): Promise<void> {
+async function test(exponent: number, resume: SequenceState | null, signal: AbortSignal): Promise<void> {
 	signal.throwIfAborted();
 	const iterations = fullTestIterations(exponent, "LL");
-	const state = (resume ?? undefined) as SequenceState | undefined;
-	const sequence = new LucasLehmer({ squarer: squarerFor(exponent), iterations, resume: state });
+	const sequence = new LucasLehmer({ squarer: squarerFor(exponent), iterations, resume: resume ?? undefined });
 	const { history } = await runSequence(sequence, {
 		signal,
 		saveIntervalMs: SAVE_INTERVAL_MS,

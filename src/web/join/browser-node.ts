@@ -1,28 +1,40 @@
-// The page's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the status that the worker reports, looks up the names of
-// other nodes, and pauses the tests while the page is hidden or the battery is low.
+// The page's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the
+// status that the worker reports, looks up the names of other nodes, finds out why the node has no
+// neighbours, and pauses the tests while the page is hidden or the battery is low.
 import type { NetworkInfo } from "../../http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
-import type { NodeStatus, ToNode } from "./node-worker.ts";
+import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";
+import type { ToNode } from "./node-worker.ts";
 
 /** How many nodes this one connects to. With several, it stays in the network if a link fails. */
 const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
-/** The names of new visitors are requested at most this often. */
-const NAME_REQUEST_INTERVAL_MS = 2_000;
+/** The server is asked at most this often: for the names of new visitors, and whether it is still there. */
+const REQUEST_INTERVAL_MS = 2_000;
+/** Without a limit, a phone that has left the Wi-Fi would wait for minutes. */
+const REQUEST_TIMEOUT_MS = 10_000;
+/** A node that has no neighbours for this long, although the server answers, is probably being refused. */
+const REFUSED_AFTER_MS = 20_000;
 
 export async function fetchNetworkInfo(): Promise<NetworkInfo> {
-	return (await (await fetch("network")).json()) as NetworkInfo;
+	return (await (await fetch("network", { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })).json()) as NetworkInfo;
 }
 
-/** The Battery Status API, which only some browsers have. */
+/** The Battery Status API, which only Chromium has, and only over HTTPS. */
 type Battery = EventTarget & { readonly level: number; readonly charging: boolean };
 type BatteryNavigator = Navigator & { readonly getBattery?: () => Promise<Battery> };
 
 export class BrowserNode {
 	readonly name: string;
-	status: NodeStatus = { id: null, peers: [], testing: null, testCount: 0, benchmarkSeconds: null, primes: [], broadcast: null };
+	status: NodeStatus = INITIAL_STATUS;
 	/** Why the tests are paused; "" while they run. */
 	pauseReason = "";
+	/** Whether this browser tells the page when the battery is low. */
+	knowsBattery = false;
+	/** Why the node has no neighbours. It means nothing while it has some. */
+	isolation: "connecting" | "server gone" | "refused" = "connecting";
+	/** The error that has ended the node's worker, if any. */
+	crash: string | null = null;
 	onChange: () => void = () => {};
 	/** The server's latest answer. */
 	#network: NetworkInfo;
@@ -35,15 +47,21 @@ export class BrowserNode {
 		this.#network = network;
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<NodeStatus>) => {
 			this.status = data;
+			if (data.peers.length > 0) this.isolation = "connecting";
 			if (data.hasMoved) this.#worker.terminate();
 			this.onChange();
 		});
-		this.#worker.addEventListener("error", ({ message }) => reportError(new Error(message)));
+		this.#worker.addEventListener("error", ({ message }) => {
+			this.crash ??= message || "its script could not be loaded";
+			this.#worker.terminate();
+			this.onChange();
+		});
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
 		const peers = shuffled.slice(0, LINK_COUNT).map(({ id }) => id);
 		const url = new URL(".", location.href).href;
 		this.#send({ type: "join", options: { url, name, network, peers, kernel, benchmarkExponent: TIMED_EXPONENT } });
 		void this.#watchVisibilityAndBattery();
+		void this.#watchServer(peers);
 	}
 
 	/** Sends a test broadcast through the network. */
@@ -66,14 +84,36 @@ export class BrowserNode {
 		if (id === this.status.id) return "you";
 		const known = [...this.#network.nodes, ...this.#network.visitors].find((host) => host.id === id);
 		if (known !== undefined) return known.name;
-		if (Date.now() - this.#namesRequestedAt > NAME_REQUEST_INTERVAL_MS) this.#refreshNames().catch(reportError);
+		if (Date.now() - this.#namesRequestedAt > REQUEST_INTERVAL_MS) void this.#refreshNetwork().then(() => this.onChange());
 		return "somebody";
 	}
 
-	async #refreshNames(): Promise<void> {
+	/** Returns whether the server has answered. */
+	async #refreshNetwork(): Promise<boolean> {
 		this.#namesRequestedAt = Date.now();
-		this.#network = await fetchNetworkInfo();
-		this.onChange();
+		const network = await fetchNetworkInfo().catch(() => null);
+		this.#network = network ?? this.#network;
+		return network !== null;
+	}
+
+	/** A browser does not say why a WebSocket has failed, so the server is asked while the node has no neighbours. */
+	async #watchServer(dialled: readonly number[]): Promise<void> {
+		let unexplainedMs = 0;
+		while (this.crash === null && this.status.hasMoved !== true) {
+			await new Promise((resolve) => setTimeout(resolve, REQUEST_INTERVAL_MS));
+			if (this.status.id === null || this.status.peers.length > 0) {
+				unexplainedMs = 0;
+				continue;
+			}
+			const hasAnswered = await this.#refreshNetwork();
+			const { nodes, is_class: isClass } = this.#network;
+			// The server now runs other nodes, or a class, so this node would dial in vain forever.
+			if (isClass || (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id)))) return location.reload();
+			unexplainedMs = hasAnswered ? unexplainedMs + REQUEST_INTERVAL_MS : 0;
+			if (hasAnswered) this.isolation = unexplainedMs < REFUSED_AFTER_MS ? "connecting" : "refused";
+			else this.isolation = "server gone";
+			this.onChange();
+		}
 	}
 
 	#send(message: ToNode): void {
@@ -82,6 +122,7 @@ export class BrowserNode {
 
 	async #watchVisibilityAndBattery(): Promise<void> {
 		const battery = await (navigator as BatteryNavigator).getBattery?.().catch(() => undefined);
+		this.knowsBattery = battery !== undefined;
 		const update = (): void => {
 			const isLow = battery !== undefined && !battery.charging && battery.level < MIN_BATTERY_LEVEL;
 			this.pauseReason = isLow ? "the battery is low" : "";

@@ -8,14 +8,13 @@ import "../common/base.css";
 import "./join.css";
 
 const MAX_NAME_LENGTH = 24;
-/** Promise.withResolvers is the newest browser feature that a node needs. */
-const IS_TOO_OLD = !("withResolvers" in Promise);
-const TOO_OLD_MESSAGE = "This browser is too old to run a node. It needs Safari 17.4, Chrome 119, Firefox 121 or newer.";
+const HAS_WEBASSEMBLY = "WebAssembly" in globalThis;
+const NO_WEBASSEMBLY = "A node needs WebAssembly, which this browser has turned off. On an iPhone, Lockdown Mode does that.";
 const nameFromUrl = new URLSearchParams(location.search).get("name")?.trim().slice(0, MAX_NAME_LENGTH) ?? "";
 
 function App() {
-	const [error, setError] = useState(IS_TOO_OLD ? TOO_OLD_MESSAGE : "");
-	const [isJoining, setJoining] = useState(nameFromUrl !== "" && !IS_TOO_OLD);
+	const [error, setError] = useState(HAS_WEBASSEMBLY ? "" : NO_WEBASSEMBLY);
+	const [isJoining, setJoining] = useState(nameFromUrl !== "" && HAS_WEBASSEMBLY);
 	const [joinedView, setJoinedView] = useState<ComponentChild>(null);
 	const join = async (name: string): Promise<void> => {
 		setError("");
@@ -62,7 +61,7 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 					Your name, as others will see it
 					<input name="name" required maxLength={MAX_NAME_LENGTH} autocomplete="given-name" value={name} onInput={onInput} />
 				</label>
-				<button class="main" disabled={IS_TOO_OLD || isJoining}>
+				<button class="main" disabled={!HAS_WEBASSEMBLY || isJoining}>
 					{isJoining ? "Joining ..." : "Join"}
 				</button>
 			</form>

@@ -11,11 +11,12 @@ import { parseMessage } from "../../protocol/messages/parse.ts";
 import { batchText, byteLength } from "../../search/batch.ts";
 import { dividesMersenne, isKnownMersenne, passesLucasLehmer, failsQuickCheck } from "../../search/exponents.ts";
 import { leaseText } from "../../search/payloads.ts";
-import { BroadcastTracker, type PassingBroadcast } from "./passing-broadcast.ts";
+import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";
+import { BroadcastTracker } from "./passing-broadcast.ts";
 import { clock, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
-import { hashText, identityOf, newSeed, verifyText } from "./signatures.ts";
+import { hashText, identityOf, verifyText } from "./signatures.ts";
 import { BrowserStorage } from "./storage.ts";
-import { benchmark, Tester, type TestStatus } from "./tester.ts";
+import { benchmark, Tester } from "./tester.ts";
 
 interface JoinOptions {
 	/** The page's URL, such as http://10.0.0.1:8090/. */
@@ -37,20 +38,6 @@ export type ToNode =
 	/** Starts a test broadcast. */
 	| { readonly type: "rumour" };
 
-export interface NodeStatus extends TestStatus {
-	/** null until the node has its key. */
-	readonly id: number | null;
-	/** Ids of the connected nodes. */
-	readonly peers: readonly number[];
-	/** How long a test of benchmarkExponent takes on this device; null until it has run. */
-	readonly benchmarkSeconds: number | null;
-	/** The primes that the node has accepted. `seconds` is the duration of its test; null unless the other worker tested it during this visit. */
-	readonly primes: readonly { readonly exponent: number; readonly isOwnFind: boolean; readonly seconds: number | null }[];
-	readonly broadcast: PassingBroadcast | null;
-	/** Set once another tab has taken the node over (see storage.ts). The page then ends this worker. */
-	readonly hasMoved?: true;
-}
-
 /** Claims for smaller exponents are tested in this thread: that takes only a few milliseconds, and the other worker may be busy with a long test. */
 const MIN_ENGINE_EXPONENT = 1_300;
 /** A claim whose test would take longer is only looked up in the list of known primes. */
@@ -59,9 +46,8 @@ const MAX_CHECK_SECONDS = 20;
 const PRIME_RESIDUE = "0".repeat(16);
 const DIAL_TIMEOUT_MS = 10_000;
 const PEER_POLL_INTERVAL_MS = 500;
-const TAKEOVER_POLL_INTERVAL_MS = 500;
 
-let status: NodeStatus = { id: null, peers: [], testing: null, testCount: 0, benchmarkSeconds: null, primes: [], broadcast: null };
+let status = INITIAL_STATUS;
 const broadcasts = new BroadcastTracker();
 
 addEventListener("message", ({ data }: MessageEvent<ToNode>) => {
@@ -70,6 +56,9 @@ addEventListener("message", ({ data }: MessageEvent<ToNode>) => {
 	else feed({ type: "rumour" });
 });
 
+// The page learns of uncaught errors in its worker, but not of rejected promises.
+addEventListener("unhandledrejection", ({ reason }) => reportError(reason));
+
 function updateStatus(changes: Partial<NodeStatus>): void {
 	status = { ...status, ...changes };
 	postMessage(status);
@@ -77,14 +66,9 @@ function updateStatus(changes: Partial<NodeStatus>): void {
 
 async function join({ url, name, network, peers, kernel, benchmarkExponent }: JoinOptions): Promise<void> {
 	const storage = await BrowserStorage.open();
-	setInterval(() => void storage.isTakenOver().then((hasMoved) => hasMoved && updateStatus({ hasMoved })), TAKEOVER_POLL_INTERVAL_MS);
+	void storage.untilTakenOver().then(() => updateStatus({ hasMoved: true }));
+	const { publicKey, sign } = identityOf(storage.seed);
 	const restored = storage.restoreState();
-	const storedSeed = (await storage.get<Uint8Array>("seed")) ?? newSeed();
-	// Peers reject a key that has signed a wrong result, so the next visit gets a new one.
-	const isRetired = restored.search?.agenda?.mistakes.some(({ key }) => key === identityOf(storedSeed).publicKey) === true;
-	const seed = isRetired ? newSeed() : storedSeed;
-	await storage.set("seed", seed);
-	const { publicKey, sign } = identityOf(seed);
 	const id = idOfKey(publicKey);
 	updateStatus({ id, primes: restored.node.primes.map(({ exponent, finder }) => ({ exponent, isOwnFind: finder === id, seconds: null })) });
 	sendToEngine({ type: "kernel", bytes: kernel });
@@ -130,7 +114,7 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			clock,
 			connections: createConnections(url, name, id),
 			storage: {
-				write: (records, _isDurable, onWritten) => void storage.store(records).then(() => onWritten(null), onWritten),
+				write: (records, isDurable, onWritten) => void storage.store(records, isDurable).then(() => onWritten(null), onWritten),
 				"read-batches": (request) => {
 					const read = storage.readBatches(request.wants);
 					// After a takeover, memory may hold a batch whose write was refused. No peer must get it.
@@ -144,7 +128,10 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			},
 			signatures: SIGNATURE_HANDLERS,
 			proofs: PROOF_HANDLERS,
-			observer: { performed: (output) => observe(output, tester), write: () => {} },
+			observer: {
+				performed: (output) => observe(output, tester),
+				write: (event) => updateStatus({ isStorageFailing: event === "keeping-failed" }),
+			},
 		},
 		restored,
 		storage.restoreRecords(),

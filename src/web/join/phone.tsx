@@ -4,12 +4,12 @@ import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
-import { HISTORY, latestRecordReached, Records, TIMED_EXPONENT } from "../audience/records.tsx";
+import { HISTORY, latestRecordReached, TIMED_EXPONENT } from "../audience/records.tsx";
 import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";
 import { Mersenne, useRedraw } from "../common/ui.tsx";
 import type { BrowserNode } from "./browser-node.ts";
 import { Neighbours } from "./neighbours.tsx";
-import type { NodeStatus } from "./node-worker.ts";
+import type { NodeStatus } from "./node-status.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 const FLASH_MS = 2_500;
@@ -22,9 +22,20 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const url = new URL(".", location.href).href;
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
-	if (node.status.hasMoved) return <Moved />;
+	if (node.status.hasMoved)
+		return (
+			<Stopped title="Your node has moved to another tab" button="Continue here">
+				It can run in only one tab of this browser at a time.
+			</Stopped>
+		);
+	if (node.crash !== null)
+		return (
+			<Stopped title="Your node has stopped" button="Reload">
+				{`This is a fault of the page or the browser, not yours. The error was: ${node.crash}`}
+			</Stopped>
+		);
 	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
-	const [title, caption] = broadcast !== null && isRecent ? headlineOf(broadcast, node) : greetingOf(node);
+	const [title, caption] = broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
 		<main class={isFlashing ? `phone ${colourClass}` : "phone"}>
 			<div class="headline" role="status">
@@ -32,9 +43,6 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 				<p class="caption">{caption}</p>
 			</div>
 			<Neighbours node={node} broadcast={isRecent ? broadcast : null} />
-			<Comparison node={node} />
-			<Records largest={node.largest} />
-			<Work node={node} />
 			<div class="actions">
 				<button class="main" disabled={peers.length === 0} onClick={() => node.startRumour()}>
 					Start a rumour
@@ -46,17 +54,24 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 					</p>
 				</Invitation>
 			</div>
+			<p class="soft small">
+				Keep the screen on and this page open, or your node stops.{node.knowsBattery && " Its tests pause when the battery is low."}
+			</p>
+			<Work node={node} />
+			<Comparison node={node} />
 		</main>
 	);
 }
 
-function Moved() {
+function Stopped({ title, button, children }: { readonly title: string; readonly button: string; readonly children: string }) {
 	return (
 		<main class="welcome">
-			<h1>Your node has moved to another tab</h1>
-			<p class="caption">It can run in only one tab of this browser at a time.</p>
+			<h1>{title}</h1>
+			<p class="caption" role="alert">
+				{children}
+			</p>
 			<button class="main" onClick={() => location.reload()}>
-				Continue here
+				{button}
 			</button>
 		</main>
 	);
@@ -73,7 +88,13 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 }
 
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
-	const { peers } = node.status;
+	const { peers, isStorageFailing } = node.status;
+	if (peers.length === 0 && node.isolation === "server gone")
+		return ["The server is gone", "It has stopped, or this device has left its network. Your node rejoins as soon as it can."];
+	if (peers.length === 0 && node.isolation === "refused")
+		return ["The server does not let you in", "It may have no room for another device. Your node keeps trying."];
+	if (isStorageFailing)
+		return ["Your results cannot be saved", "Reload this page. If that does not help, free some storage on this device."];
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
 	const caption = `This device is a node of a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
@@ -115,11 +136,12 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 }
 
 function Work({ node }: { readonly node: BrowserNode }) {
-	const { testing, testCount, primes } = node.status;
+	const { testing, testCount, testError, primes } = node.status;
 	const found = primes.filter(wasFoundDuringVisit).length;
 	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
 	if (node.pauseReason !== "")
 		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;
+	if (testError !== null) return <p class="work bad">{`This browser could not run a test: ${testError}.${totals}`}</p>;
 	if (testing === null) return <p class="work">{`Your node is waiting for its next test.${totals}`}</p>;
 	const timeLeft = testing.secondsToGo >= 1 ? `, ${formatDuration(testing.secondsToGo)} to go` : "";
 	return (

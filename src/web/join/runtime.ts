@@ -21,7 +21,7 @@ export const clock: Clock = {
 };
 
 export const engine = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });
-engine.addEventListener("error", ({ message }) => reportError(new Error(message)));
+engine.addEventListener("error", ({ message }) => reportError(new Error(message || "the script of the tests could not be loaded")));
 
 export function sendToEngine(message: ToEngine): void {
 	engine.postMessage(message, []);

@@ -1,78 +1,79 @@
-// The database of a visitor's node: its key, its unfinished test, the primes that it accepted, and the journals. A journal is the signed append-only log in
-// which one key publishes its results, as a numbered series of batches. The journals are held in memory while the page is open, and everything is written
-// to IndexedDB for the next visit. Without IndexedDB, as in some private windows, each visit starts empty.
-//
-// IndexedDB has two object stores. "pages" holds the batches by [key, seq]; stored data calls a batch a page. "values" holds everything else by name.
-//
-// All tabs of the page share the database, and so the key. If two of them published batches, the journal would fork and the key would be rejected. So only
-// the tab that opened the database last can write: it stores a random token as "owner", and each write checks that token in its own transaction. Web Locks
-// cannot be used instead, because browsers do not offer them over plain HTTP, except on localhost.
+// What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and the
+// journals. A journal is the signed append-only log in which one key publishes its results, as a
+// numbered series of batches. Everything is held in memory while the page is open, and written to the
+// browser's database (database.ts) for the next visit. Without a database, as in some private windows,
+// each visit starts empty.
+import type { SequenceState } from "../../engine/saves/save-file.ts";
 import type { Records as StateChange } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
-import type { AcceptedPrime } from "../../protocol/base/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
 import { isNotice, type Notice } from "../../search/notices.ts";
 import type { Want } from "../../search/payloads.ts";
 import { findersIn, packRecord } from "../../search/record.ts";
-import type { BatchesRead, Fork, RestoredSearch } from "../../search/shared/events.ts";
+import type { BatchesRead } from "../../search/shared/events.ts";
+import { Database, type Requests } from "./database.ts";
+import { identityOf, newSeed } from "./signatures.ts";
+import { decodeBatch, decodeNotes, decodeTest, encodeBatch, encodeNotes, encodeTest, type Notes } from "./stored-format.ts";
 
-/**
- * The node's small lists, stored together as the value "notes". The inherited fields are the trusted keys (`known`), the rejected keys (`wrong`), the
- * node's reservation of exponents (`lease`), and its results that are in no batch yet (`unwritten`). A fork is two conflicting batches signed by one key.
- */
-interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery" | "forks"> {
-	readonly forks: readonly { readonly key: string; readonly pages: Fork["batches"] }[];
-	readonly primes: readonly AcceptedPrime[];
-}
-
-interface StoredBatch {
-	readonly page: Batch;
-	readonly hash: string;
-}
+const TAKEOVER_POLL_INTERVAL_MS = 500;
 
 export class BrowserStorage {
-	#database: IDBDatabase | null = null;
-	readonly #token = String(crypto.getRandomValues(new Uint32Array(4)));
+	/** The secret from which the node's key is derived. */
+	seed: Uint8Array = newSeed();
+	/** The state that a test has saved last. */
+	unfinishedTest: SequenceState | null = null;
+	#database: Database | null = null;
 	/** The batches of each journal, by key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
 	/** The changes that are already in memory, each with the batches that it added. */
 	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
-	#notes: Notes = { forks: [], lease: null, known: [], wrong: [], primes: [], unwritten: [] };
+	#notes: Notes = decodeNotes();
 
 	/** Takes the database over from any other tab. */
 	static async open(): Promise<BrowserStorage> {
 		const storage = new BrowserStorage();
-		storage.#database = await openDatabase().catch(() => null);
-		if (storage.#database === null) return storage;
-		// This must come first, so that the previous owner cannot add anything to what is read below.
-		const takeover = storage.#database.transaction("values", "readwrite");
-		takeover.objectStore("values").put(storage.#token, "owner");
-		await committed(takeover);
+		const database = new Database(storage.#writeEverything);
+		// The takeover comes first, so that the previous owner cannot add anything to what is read.
+		const stored = await database
+			.takeOver()
+			.then(() => database.read(({ pages, values }) => [pages.getAll(), values.get("seed"), values.get("notes"), values.get("test")]))
+			.catch(() => null);
+		if (stored === null) return storage;
+		const [batches, seed, notes, test] = stored;
 		// IndexedDB returns the batches sorted by [key, seq], as #append() needs them.
-		const batches: StoredBatch[] = await resultOf(storage.#database.transaction("pages").objectStore("pages").getAll());
-		for (const { page, hash } of batches) storage.#append({ batch: page, hash });
-		storage.#notes = { ...storage.#notes, ...(await storage.get<Partial<Notes>>("notes")) };
+		for (const batch of batches) storage.#append(decodeBatch(batch));
+		storage.#database = database;
+		storage.#notes = decodeNotes(notes);
+		storage.unfinishedTest = decodeTest(test);
+		// Peers reject a key that has signed a wrong result, so it is replaced.
+		const isRetired = (): boolean => storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
+		if (seed !== undefined && !isRetired()) storage.seed = seed;
+		// If this fails, the next visit merely has another key.
+		else await database.write(/* isDurable */ true, storage.#writeEverything).catch(() => {});
 		return storage;
 	}
 
-	/** Whether another tab has opened the database since this one did. Resolves after all earlier writes have ended. */
+	/** Whether another tab has opened the database since this one did. Waits for all earlier writes, and for as long as the database fails. */
 	async isTakenOver(): Promise<boolean> {
-		return this.#database !== null && (await this.get<string>("owner")) !== this.#token;
+		for (;;) {
+			try {
+				return (await this.#database?.isTakenOver()) ?? false;
+			} catch {
+				await pause();
+			}
+		}
 	}
 
-	async get<Value>(name: string): Promise<Value | undefined> {
-		if (this.#database === null) return undefined;
-		return resultOf<Value | undefined>(this.#database.transaction("values").objectStore("values").get(name));
+	async untilTakenOver(): Promise<void> {
+		while (!(await this.isTakenOver())) await pause();
 	}
 
-	/** Resolves when the value is committed. */
-	async set(name: string, value: unknown): Promise<void> {
-		if (this.#database === null) return;
-		const transaction = this.#database.transaction("values", "readwrite");
-		transaction.objectStore("values").put(value, name);
-		await this.#commitIfOwner(transaction);
+	/** A failure is ignored, since the test saves again a few seconds later. */
+	saveTest(state: SequenceState): void {
+		this.unfinishedTest = state;
+		this.#database?.write(/* isDurable */ false, ({ values }) => values.put(encodeTest(state), "test")).catch(() => {});
 	}
 
 	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */
@@ -82,8 +83,7 @@ export class BrowserStorage {
 			const bytes = batches.reduce((sum, { batch }) => sum + byteLength(batchText(batch)), 0);
 			return { key, seq: batches.length, hash: batches.at(-1)!.hash, bytes };
 		});
-		const forks = search.forks.map(({ key, pages }) => ({ key, batches: pages }));
-		return { node: { primes, peers: [] }, search: { ...search, forks, journals, needsRecovery: false } };
+		return { node: { primes, peers: [] }, search: { ...search, journals, needsRecovery: false } };
 	}
 
 	/** Returns the results in all journals as rows of six numbers, and who found each prime. Both name a key by its journal's index in restoreState(). */
@@ -104,15 +104,14 @@ export class BrowserStorage {
 	}
 
 	/** Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node calls again with the same object. */
-	async store(change: StateChange): Promise<void> {
+	async store(change: StateChange, isDurable: boolean): Promise<void> {
 		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
-		if (this.#database === null) return;
-		const transaction = this.#database.transaction(["pages", "values"], "readwrite");
-		const batchStore = transaction.objectStore("pages");
-		for (const key of change.dropKeys ?? []) batchStore.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
-		for (const { batch, hash } of added) batchStore.put({ page: batch, hash } satisfies StoredBatch, [batch.key, batch.seq]);
-		transaction.objectStore("values").put(this.#notes, "notes");
-		await this.#commitIfOwner(transaction);
+		const notes = encodeNotes(this.#notes);
+		await this.#database?.write(isDurable, ({ pages, values }) => {
+			for (const key of change.dropKeys ?? []) pages.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
+			putBatches(pages, added);
+			values.put(notes, "notes");
+		});
 	}
 
 	/** Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are not stored here are skipped. */
@@ -131,12 +130,12 @@ export class BrowserStorage {
 		return { batches, bytes, remaining: [] };
 	}
 
-	/** If another tab has taken the database over, undoes the transaction's writes and rejects. */
-	#commitIfOwner(transaction: IDBTransaction): Promise<void> {
-		const owner = transaction.objectStore("values").get("owner");
-		owner.addEventListener("success", () => owner.result === this.#token || transaction.abort());
-		return committed(transaction);
-	}
+	readonly #writeEverything: Requests = ({ pages, values }) => {
+		for (const batches of this.#journals.values()) putBatches(pages, batches);
+		values.put(this.seed, "seed");
+		values.put(encodeNotes(this.#notes), "notes");
+		if (this.unfinishedTest !== null) values.put(encodeTest(this.unfinishedTest), "test");
+	};
 
 	/** Returns the batches that were added. */
 	#applyInMemory(change: StateChange): readonly HashedBatch[] {
@@ -149,7 +148,7 @@ export class BrowserStorage {
 			// `standing` holds the new `known` and `wrong`, if they have changed.
 			...change.standing,
 			...(change.rejectedKey !== undefined && { wrong: [...notes.wrong, change.rejectedKey] }),
-			forks: [...notes.forks, ...forks.map((fork) => ({ key: fork.key, pages: fork.batches }))],
+			forks: [...notes.forks, ...forks],
 			lease: change.lease ?? notes.lease,
 			agenda: change.agenda ?? notes.agenda,
 			primes: [...notes.primes.filter((old) => !primes.some(({ exponent }) => exponent === old.exponent)), ...primes],
@@ -170,26 +169,10 @@ export class BrowserStorage {
 	}
 }
 
-/** Rejects if the browser has no IndexedDB or does not allow its use. */
-async function openDatabase(): Promise<IDBDatabase> {
-	const request = indexedDB.open("gimps-node", 1);
-	request.addEventListener("upgradeneeded", () => {
-		request.result.createObjectStore("pages");
-		request.result.createObjectStore("values");
-	});
-	return resultOf(request);
+function putBatches(pages: IDBObjectStore, batches: readonly HashedBatch[]): void {
+	for (const hashed of batches) pages.put(encodeBatch(hashed), [hashed.batch.key, hashed.batch.seq]);
 }
 
-function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
-	return new Promise((resolve, reject) => {
-		request.addEventListener("success", () => resolve(request.result));
-		request.addEventListener("error", () => reject(request.error ?? new Error("the browser's database failed")));
-	});
-}
-
-function committed(transaction: IDBTransaction): Promise<void> {
-	return new Promise((resolve, reject) => {
-		transaction.addEventListener("complete", () => resolve());
-		transaction.addEventListener("abort", () => reject(transaction.error ?? new Error("the browser's database failed")));
-	});
+function pause(): Promise<void> {
+	return new Promise((resolve) => setTimeout(resolve, TAKEOVER_POLL_INTERVAL_MS));
 }

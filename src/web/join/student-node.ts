@@ -144,6 +144,15 @@ export class StudentNode {
 				this.#sendToClass(data);
 			}
 		});
+		this.#worker.addEventListener("error", ({ message, filename }) => {
+			// The student's code has no file on the server. An error in a timer of theirs does not stop the node.
+			if (filename && !filename.startsWith("http")) return;
+			this.#stopWorker();
+			const reason = message || "its script could not be loaded";
+			this.error = `your node has stopped through a fault of the page or the browser, not of your code (${reason}); reload the page`;
+			this.#sendToClass({ type: "ends", words: `the page has failed: ${reason}` });
+			this.onChange();
+		});
 		this.#sendToNode({ type: "function", ...this.#function });
 		this.#sendToNode({ type: "start", id, caller, peers, kernel: this.#kernel });
 		this.#sendToClass({ type: "listens", isJudged: true });

@@ -1,15 +1,9 @@
 // Runs the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and estimates how long tests take on this device.
 // The state of an unfinished test is saved, so that the next visit can resume it.
 import type { FromEngine } from "../../engine/browser-messages.ts";
+import type { TestStatus } from "./node-status.ts";
 import { engine, sendToEngine } from "./runtime.ts";
 import type { BrowserStorage } from "./storage.ts";
-
-export interface TestStatus {
-	/** `done` runs from 0 to 1. */
-	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
-	/** Tests completed during this visit. */
-	readonly testCount: number;
-}
 
 type Outcome = { readonly kind: "LL"; readonly res64: string; readonly shift: number };
 /** Who needs a test: the node's own search, or the check of a prime that a peer has announced. */
@@ -48,7 +42,7 @@ export class Tester {
 	/** Resolves with null if the test fails, and never if it is cancelled. If the exponent is being tested for the other purpose, both share that run. */
 	test(exponent: number, purpose: Purpose): Promise<Outcome | null> {
 		const run = this.#running.get(exponent) ?? { waiting: new Map(), done: 0 };
-		if (!this.#running.has(exponent)) void this.#start(exponent, run);
+		if (!this.#running.has(exponent)) this.#start(exponent, run);
 		return new Promise((resolve) => run.waiting.set(purpose, resolve));
 	}
 
@@ -69,11 +63,10 @@ export class Tester {
 		return this.#timeFactor * exponent ** TIME_POWER;
 	}
 
-	async #start(exponent: number, run: Run): Promise<void> {
+	#start(exponent: number, run: Run): void {
 		this.#running.set(exponent, run);
-		const saved = await this.#storage.get<{ readonly exponent: number; readonly state: unknown }>("test");
-		if (this.#running.get(exponent) !== run) return;
-		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved.state : null });
+		const saved = this.#storage.unfinishedTest;
+		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved : null });
 		clearTimeout(this.#idleTimer);
 		this.#onStatus({ testing: { exponent, done: 0, secondsToGo: 0 } });
 	}
@@ -82,7 +75,7 @@ export class Tester {
 		const { exponent } = message;
 		const run = this.#running.get(exponent);
 		if (run === undefined) return;
-		if (message.type === "state") return void this.#storage.set("test", { exponent, state: message.state });
+		if (message.type === "state") return this.#storage.saveTest(message.state);
 		clearTimeout(this.#idleTimer);
 		if (message.type === "progress") {
 			run.done = message.done;
@@ -90,6 +83,7 @@ export class Tester {
 		}
 		this.#running.delete(exponent);
 		this.#idleTimer = setTimeout(() => this.#onStatus({ testing: null }), IDLE_DELAY_MS);
+		this.#onStatus({ testError: message.type === "failed" ? message.reason : null });
 		if (message.type === "failed") return run.waiting.forEach((resolve) => resolve(null));
 		this.durations.set(exponent, message.seconds);
 		if (exponent > MIN_MEASURED_EXPONENT) this.#timeFactor = message.seconds / exponent ** TIME_POWER;

@@ -1,0 +1,101 @@
+// The IndexedDB database of a visitor's node, as a map for each object store. stored-format.ts says
+// what is in it. This file deals with three things that browsers do:
+//
+// - They close the connection while the page is open, as iOS does in the background. A transaction
+//   that fails is therefore repeated once on a new connection.
+// - They delete the database, when the user clears the site's data or space runs out. It is then
+//   written again from the node's memory.
+// - They share it between tabs. If two tabs published results with the same key, its journal would
+//   fork and the key would be rejected. So only the tab that opened the database last can write: it
+//   stores a random token as "owner", and each write checks that token in its own transaction. Web
+//   Locks cannot be used instead, because browsers do not offer them over plain HTTP.
+import { DATABASE_NAME, FORMAT_VERSION, STORES } from "./stored-format.ts";
+
+export type Stores = Readonly<Record<(typeof STORES)[number], IDBObjectStore>>;
+/** Makes the requests of one transaction. It may be called more than once. */
+export type Requests<Result = void> = (stores: Stores) => Result;
+
+const OWNER = "owner";
+
+export class Database {
+	readonly #token = String(crypto.getRandomValues(new Uint32Array(4)));
+	readonly #writeEverything: Requests;
+	#connection: Promise<IDBDatabase> | undefined;
+	/** Settles when all transactions so far have ended. They run one by one, so that a repeated write cannot overtake a later one. */
+	#queue: Promise<unknown> = Promise.resolve();
+
+	/** writeEverything fills a database that has been deleted. */
+	constructor(writeEverything: Requests) {
+		this.#writeEverything = writeEverything;
+	}
+
+	/** Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids its use. */
+	takeOver(): Promise<void> {
+		return this.#transact("readwrite", "strict", ({ values }) => void values.put(this.#token, OWNER));
+	}
+
+	/** Whether another tab has taken the database over. Resolves after all earlier writes have ended. */
+	async isTakenOver(): Promise<boolean> {
+		const [owner] = await this.read(({ values }) => [values.get(OWNER)]);
+		return owner !== undefined && owner !== this.#token;
+	}
+
+	/** Resolves with the result of each request. */
+	async read(requests: Requests<IDBRequest[]>): Promise<IDBRequest["result"][]> {
+		return (await this.#transact("readonly", "default", requests)).map(({ result }) => result);
+	}
+
+	/** Resolves when the writes are committed; if isDurable, when they would survive an empty battery. Rejects after a takeover. */
+	write(isDurable: boolean, requests: Requests): Promise<void> {
+		return this.#transact("readwrite", isDurable ? "strict" : "relaxed", (stores) => {
+			const { values } = stores;
+			requests(stores);
+			const owner = values.get(OWNER);
+			owner.addEventListener("success", () => {
+				if (owner.result === undefined) {
+					values.put(this.#token, OWNER);
+					this.#writeEverything(stores);
+				} else if (owner.result !== this.#token) values.transaction.abort();
+			});
+		});
+	}
+
+	#transact<Result>(mode: IDBTransactionMode, durability: IDBTransactionDurability, requests: Requests<Result>): Promise<Result> {
+		const attempt = async (): Promise<Result> => {
+			const connection = (this.#connection ??= connect());
+			try {
+				const transaction = (await connection).transaction(STORES, mode, { durability });
+				const result = requests({ pages: transaction.objectStore("pages"), values: transaction.objectStore("values") });
+				await finished(transaction, "complete", "abort");
+				return result;
+			} catch (error) {
+				this.#connection = undefined;
+				void connection.then(
+					(failed) => failed.close(),
+					() => {},
+				);
+				throw error;
+			}
+		};
+		const outcome = this.#queue.then(attempt).catch(attempt);
+		this.#queue = outcome.catch(() => {});
+		return outcome;
+	}
+}
+
+async function connect(): Promise<IDBDatabase> {
+	const request = indexedDB.open(DATABASE_NAME, FORMAT_VERSION);
+	request.addEventListener("upgradeneeded", () => STORES.forEach((store) => request.result.createObjectStore(store)));
+	await finished(request, "success", "error");
+	const connection = request.result;
+	// An open connection would block a tab with a later version, which has to upgrade the database.
+	connection.addEventListener("versionchange", () => connection.close());
+	return connection;
+}
+
+function finished(operation: IDBRequest | IDBTransaction, success: string, failure: string): Promise<void> {
+	return new Promise((resolve, reject) => {
+		operation.addEventListener(success, () => resolve());
+		operation.addEventListener(failure, () => reject(operation.error ?? new Error("the browser's database failed")));
+	});
+}

@@ -1,0 +1,39 @@
+// What the worker of a visitor's node (node-worker.ts) reports to its page.
+import type { PassingBroadcast } from "./passing-broadcast.ts";
+
+export interface TestStatus {
+	/** `done` runs from 0 to 1. */
+	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
+	/** Tests completed during this visit. */
+	readonly testCount: number;
+	/** Why the latest test has failed; null if it has not. */
+	readonly testError: string | null;
+}
+
+export interface NodeStatus extends TestStatus {
+	/** null until the node has its key. */
+	readonly id: number | null;
+	/** Ids of the connected nodes. */
+	readonly peers: readonly number[];
+	/** How long the benchmark's test takes on this device; null until it has run. */
+	readonly benchmarkSeconds: number | null;
+	/** The accepted primes. `seconds` is the duration of the test, if the engine ran it during this visit. */
+	readonly primes: readonly { readonly exponent: number; readonly isOwnFind: boolean; readonly seconds: number | null }[];
+	readonly broadcast: PassingBroadcast | null;
+	/** Set while the browser refuses to store the node's results, which holds them back. */
+	readonly isStorageFailing: boolean;
+	/** Set once another tab has taken the node over (see database.ts). The page then ends the worker. */
+	readonly hasMoved?: true;
+}
+
+export const INITIAL_STATUS: NodeStatus = {
+	id: null,
+	peers: [],
+	testing: null,
+	testCount: 0,
+	testError: null,
+	benchmarkSeconds: null,
+	primes: [],
+	broadcast: null,
+	isStorageFailing: false,
+};

@@ -1,0 +1,139 @@
+// The format in which a browser stores a visitor's node, and the conversions from and to the node's
+// own types. Every later release must open it (test/old-data/browser.test.ts). An optional field can
+// be added at any time; any other change needs a new FORMAT_VERSION, and a migration in database.ts.
+//
+//	store	key		value
+//	pages	[key, seq]	StoredBatch
+//	values	"seed"		the 32 bytes from which the node's Ed25519 key is derived
+//	values	"notes"		StoredNotes
+//	values	"test"		StoredTest
+//	values	"owner"		the token of the tab that may write (database.ts)
+import type { Point, SequenceState } from "../../engine/saves/save-file.ts";
+import type { AcceptedPrime } from "../../protocol/base/events.ts";
+import type { Batch, HashedBatch } from "../../search/batch.ts";
+import type { RestoredSearch } from "../../search/shared/events.ts";
+
+export const DATABASE_NAME = "gimps-node";
+/** The version of the IndexedDB database. A page never opens a later version than its own. */
+export const FORMAT_VERSION = 1;
+export const STORES = ["pages", "values"] as const;
+
+// Batches
+
+type StoredRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
+
+/** A signed batch of results, with the fields that it has on the wire. */
+interface Page {
+	readonly key: string;
+	readonly seq: number;
+	readonly prev: string;
+	readonly time: number;
+	readonly records: readonly StoredRecord[];
+	readonly sig: string;
+}
+
+export interface StoredBatch {
+	readonly page: Page;
+	readonly hash: string;
+}
+
+function pageOf({ key, seq, prev, time, records, sig }: Batch): Page {
+	return { key, seq, prev, time, records, sig };
+}
+
+export function encodeBatch({ batch, hash }: HashedBatch): StoredBatch {
+	return { page: pageOf(batch), hash };
+}
+
+export function decodeBatch({ page, hash }: StoredBatch): HashedBatch {
+	return { batch: page, hash };
+}
+
+// Notes
+
+/** Everything that the node remembers, apart from its key, the journals and the unfinished test. */
+export interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery"> {
+	readonly primes: readonly AcceptedPrime[];
+}
+
+export interface StoredNotes {
+	/** The accepted primes, each with the PRIME that announced it, as on the wire. */
+	readonly primes: readonly {
+		readonly exponent: number;
+		readonly finder: number;
+		readonly message: object | null;
+		readonly isTested: boolean;
+	}[];
+	/** The trusted keys, and the rejected keys. */
+	readonly known: readonly string[];
+	readonly wrong: readonly string[];
+	/** Pairs of conflicting batches that one key has signed. */
+	readonly forks: readonly { readonly key: string; readonly pages: readonly [Page, Page] }[];
+	/** The node's blocks of exponents (`cells`), reserved until a time in Unix milliseconds. */
+	readonly lease: { readonly number: number; readonly cells: readonly number[]; readonly until: number; readonly from?: number } | null;
+	/** Results of this node that are in no batch yet. */
+	readonly unwritten: readonly StoredRecord[];
+	/** The begun tests, queued checks and own mistakes, as the same JSON text as in a daemon's ledger. Missing in earlier versions. */
+	readonly agenda?: string | undefined;
+}
+
+export function encodeNotes({ primes, known, wrong, forks, lease, unwritten, agenda }: Notes): StoredNotes {
+	return {
+		primes: primes.map(({ exponent, finder, message, isTested }) => ({ exponent, finder, message, isTested })),
+		known,
+		wrong,
+		forks: forks.map(({ key, batches: [first, second] }) => ({ key, pages: [pageOf(first), pageOf(second)] })),
+		lease: lease && { number: lease.number, cells: lease.cells, until: lease.until, ...(lease.from !== undefined && { from: lease.from }) },
+		unwritten,
+		agenda: agenda && JSON.stringify(agenda),
+	};
+}
+
+export function decodeNotes(stored: Partial<StoredNotes> = {}): Notes {
+	const { primes = [], known = [], wrong = [], forks = [], lease = null, unwritten = [], agenda } = stored;
+	return {
+		primes: primes.map(({ exponent, finder, message, isTested }) => ({
+			exponent,
+			finder,
+			message: message as AcceptedPrime["message"],
+			isTested,
+		})),
+		known,
+		wrong,
+		forks: forks.map(({ key, pages }) => ({ key, batches: pages })),
+		lease,
+		unwritten,
+		agenda: agenda === undefined ? undefined : JSON.parse(agenda),
+	};
+}
+
+// The unfinished test
+
+/** The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian, rotated left by `shift` bits. */
+interface StoredPoint {
+	readonly iteration: number;
+	readonly shift: number;
+	readonly residue: Uint8Array;
+}
+
+export interface StoredTest {
+	readonly exponent: number;
+	/** `verified` is the last point that passed an error check. */
+	readonly state: { readonly kind: "LL"; readonly exponent: number; readonly current: StoredPoint; readonly verified: StoredPoint };
+}
+
+function pointOf({ iteration, shift, residue }: Point): StoredPoint {
+	return { iteration, shift, residue };
+}
+
+export function encodeTest({ exponent, current, verified }: SequenceState): StoredTest {
+	return { exponent, state: { kind: "LL", exponent, current: pointOf(current), verified: pointOf(verified) } };
+}
+
+/** Returns null if there is no test, or it is damaged: that test then starts again, instead of failing at each visit. */
+export function decodeTest(stored: Partial<StoredTest> = {}): SequenceState | null {
+	const { exponent = 0, state } = stored;
+	const isSound = (point: StoredPoint | undefined): boolean => point?.residue?.length === Math.ceil(exponent / 8);
+	if (state?.kind !== "LL" || !isSound(state.current) || !isSound(state.verified)) return null;
+	return { kind: "LL", exponent, current: state.current, verified: state.verified };
+}

@@ -1,0 +1,28 @@
+// What an earlier release stored in a visitor's browser still opens. test/web/engines/visitor.test.ts
+// also lets a real browser finish the test that was saved in it.
+import { runInThisContext } from "node:vm";
+import { afterEach, expect, test, vi } from "vitest";
+import { idOfKey } from "../../src/protocol/links/key-proof.ts";
+import { batchText } from "../../src/search/batch.ts";
+import { identityOf, verifyText } from "../../src/web/join/signatures.ts";
+import { newBrowserProfile, openStorage } from "../web/stored-visitor.ts";
+import { IMPORT_SCRIPT, VISITOR_ID } from "./browser-profile.ts";
+
+afterEach(() => void vi.unstubAllGlobals());
+
+test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, also after it has written them again", async () => {
+	newBrowserProfile();
+	await runInThisContext(IMPORT_SCRIPT);
+	for (let visit = 0; visit < 2; visit++) {
+		const storage = await openStorage();
+		expect(idOfKey(identityOf(storage.seed).publicKey)).toBe(VISITOR_ID);
+		const { node, search } = storage.restoreState();
+		const { batches } = storage.readBatches(search!.journals.map(({ key, seq }) => [key, 1, seq]));
+		expect(batches.filter((batch) => verifyText(batch.key, batchText(batch), batch.sig))).toHaveLength(17);
+		expect(node.primes).toMatchObject([{ exponent: 21_701, finder: 34_201, isTested: true, message: { data: 21_701 } }]);
+		expect(search).toMatchObject({ lease: { cells: [216_096], from: 216_103 }, known: { length: 2 } });
+		expect(storage.unfinishedTest).toMatchObject({ exponent: 216_103, current: { iteration: 94_266, shift: 125_599 } });
+		storage.saveTest(storage.unfinishedTest!);
+		await storage.store({}, true);
+	}
+});
