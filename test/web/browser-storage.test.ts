@@ -89,7 +89,7 @@ test("a damaged save is ignored", async () => {
 
 test("a key that has signed a wrong result is replaced at the next visit", async () => {
 	const storage = await openStorage();
-	const mistakes = [{ key: identityOf(storage.seed).publicKey, exponent: 11, time: 0 }];
+	const mistakes = [{ key: identityOf(storage.seed).publicKey, at: 0 }];
 	await storage.store({ agenda: { tests: [], lostShare: 0, checks: [], disputes: [], mistakes } }, true);
 	const { seed } = await openStorage();
 	expect(seed).not.toEqual(storage.seed);
