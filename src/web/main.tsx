@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { formatDate, joinNames, plural } from "./common/format.ts";
-import { throttle } from "./common/ui.tsx";
+import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
 import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
@@ -43,7 +43,7 @@ function App() {
 				</nav>
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
-			<main class={isClass ? undefined : "room-last"}>
+			<main class={classes(!isClass && "room-last", isClass && view === "gossip" && "projector")}>
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}

@@ -9,7 +9,7 @@ test("every variable that a style uses is defined", () => {
 	const text = globSync(`${WEB}**/*.{css,tsx}`)
 		.map((file) => readFileSync(file, "utf8"))
 		.join("\n");
-	const defined = new Set(text.match(/--[\w-]+(?=:)/g));
+	const defined = new Set(text.match(/--[\w-]+(?="?:)/g));
 	const used = [...text.matchAll(/var\((--[\w-]+)\)/g)].map(([, name]) => name);
 	expect(used).not.toEqual([]);
 	expect(used.filter((name) => !defined.has(name!))).toEqual([]);

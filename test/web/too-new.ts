@@ -22,7 +22,7 @@ const MIN_EMBEDDED_SCRIPT_LENGTH = 10_000;
 
 /** False for a feature that MDN does not know. */
 function isTooNew(feature: Identifier | undefined): boolean {
-	const support = feature?.__compat?.support;
+	const support = feature?.["__compat"]?.support;
 	if (support === undefined) return false;
 	return Object.entries(BROWSERS).some(([browser, oldest]) => {
 		const statements = [support[browser as keyof typeof BROWSERS] ?? []].flat();
@@ -78,7 +78,7 @@ export function tooNewInSources(tsconfig: string): string[] {
 			const symbol = checker.getSymbolAtLocation(name);
 			if (symbol?.declarations.some(({ path }) => libraries.test(path)) !== true) return [];
 			// MDN lists a member of a mixin, such as CanvasState, under the interfaces that include it.
-			const receiver = checker.getNonNullableType(checker.getTypeAtLocation(expression)!)?.getSymbol()?.name;
+			const receiver = checker.getNonNullableType(checker.getTypeAtLocation(expression))?.getSymbol()?.name;
 			const names = [symbol.getParent()?.name, receiver].map((owner = "") => owner.replace(/^Readonly|Object$/, ""));
 			const owner = names.find((candidate) => memberOf(memberOf(INTERFACES, candidate), name.text) !== undefined);
 			// A whole interface that is too new has a global name, which the check of the bundles finds.

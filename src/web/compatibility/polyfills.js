@@ -1,5 +1,6 @@
 // The functions that the pages use and that the oldest supported browsers lack. The build puts this
 // at the start of every script, so it must not declare any name.
+/* oxlint-disable no-extend-native, typescript/unbound-method -- that is what polyfills do */
 
 URL.parse ??= (url, base) => {
 	try {
