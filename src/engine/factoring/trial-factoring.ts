@@ -49,10 +49,11 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 	for (let first = Math.floor(fromK / modulus); first * modulus < toK; first += length) {
 		// The segments start short and double in length, because small factors are the most likely.
 		length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
-		// The logarithm may be rounded down, so a little is added.
-		const maxBits = bitsForK((first + length) * modulus, exponent) + 1e-9;
-		// If length > first, the largest candidate of the segment may be more than twice the smallest.
-		const test = kernel.testFor(maxBits, length > first);
+		// The logarithm may be rounded down, so a little is added. If count > first, the largest candidate may be more than twice the smallest.
+		const testFor = (count: number) => kernel.testFor(bitsForK((first + count) * modulus, exponent) + 1e-9, count > first);
+		// The tests for large candidates may not allow that. Every kernel has one that does up to 2^48, which is more than the first 4620 k need.
+		while (length > first && testFor(length) === undefined) length = Math.max(first, Math.floor(length / 2));
+		const test = testFor(length);
 		if (test === undefined) throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
 		if (finder?.test !== test || finder.length !== length)
 			finder = { test, length, find: kernel.createFinder({ exponent, modulus, length }, test) };

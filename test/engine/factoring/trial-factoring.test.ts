@@ -71,6 +71,15 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		}
 	});
 
+	// In a long range, the first segments of large exponents reach beyond the test for one word.
+	it.each([
+		[160_001_659, 165_558_196_613_753n],
+		[2_147_483_647, 295_257_526_626_031n],
+		[2_000_000_087, 14_765_332_642_291_943n],
+	])("finds the known factor of M%i in a search from k = 1 to a great depth", async (exponent, factor) => {
+		expect(await find(exponent, 1, 2 ** 50, each)).toBe(factor);
+	});
+
 	it("finds a factor exactly if division finds one", async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {
 			if (!isPrime(exponent)) continue;
