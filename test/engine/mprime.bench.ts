@@ -206,6 +206,7 @@ function mprimeSettings({ exponents, threads = 1, memoryMib = 1_000, search }: W
 		NumWorkers: exponents.length,
 		CoresPerWorker: threads,
 		HyperthreadTF: 0,
+		Nice: 0,
 		EnableSetPriority: 0,
 		// On a busy machine, a worker that is tied to a core would have to wait for it.
 		EnableSetAffinity: options["processor-time"] ? 0 : 1,
