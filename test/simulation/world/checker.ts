@@ -248,7 +248,7 @@ export class Checker {
 				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
 			case "key-wrong": {
 				const { key, fault } = output.facts;
-				return assert((fault === "two-histories" ? lostKeys : guiltyKeys).has(key), `rejected an honest key for ${fault}`);
+				return assert((fault === "two-histories" ? lostKeys : guiltyKeys).has(key), `rejected the honest key ${key} for ${fault}`);
 			}
 			case "key-known": {
 				const { length } = this.#core.shared!.evidence.trust.trustedKeys;

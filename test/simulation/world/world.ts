@@ -150,7 +150,7 @@ export class World {
 			if (exponent < MIN_SHARED_EXPONENT || daemon.core.shared === null || !this.#aboutToErr.delete(daemon)) return null;
 			this.#facts.guiltyKeys.add(daemon.key);
 			this.#facts.miscomputed.add(exponent);
-			this.#log(`${daemon.port}: a wrong residue for ${exponent}`);
+			this.#log(`${daemon.port}: a wrong residue for ${exponent}, with the key ${daemon.key}`);
 			return { kind: "LL", res64: falseResidue(exponent, random), shift: 1 };
 		};
 	}
