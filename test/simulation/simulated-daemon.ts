@@ -119,6 +119,8 @@ export class SimulatedDaemon implements Host {
 	onTested: (exponent: number) => void = () => {};
 	/** Called for each message that is sent, with the number of recipients. */
 	onSent: (message: AnyMessage, copies: number) => void = () => {};
+	/** Called when it exits because it is done. */
+	onExit: () => void = () => {};
 	/** Called at each start. */
 	observe: ((core: Core, options: CoreOptions) => StepObserver) | null = null;
 	/** Whether its tests fail, as when no compute process can start. */
@@ -253,6 +255,7 @@ export class SimulatedDaemon implements Host {
 		clock.after(SUPERVISE_MS, () => {
 			if (!isSameRun() || !this.isUp) return;
 			this.#isLeaving = isKeySpent || this.#core.isDone;
+			if (this.#isLeaving && !isKeySpent) this.onExit();
 			if (this.#isLeaving) this.leave();
 			if (isKeySpent) clock.after(2 * STOPPED_AFTER_MS, () => isSameRun() && this.up());
 		});
@@ -309,7 +312,7 @@ export class SimulatedDaemon implements Host {
 	}
 
 	feed(input: Input): void {
-		if (!this.#isStalled) return this.#driver.feed(input);
+		if (!this.isStalled) return this.#driver.feed(input);
 		this.#runInPhase("reading", () => this.#driver.feed(input));
 	}
 
@@ -323,7 +326,7 @@ export class SimulatedDaemon implements Host {
 	}
 
 	received(link: number, received: Received): void {
-		if (!this.#isStalled) return this.#driver.feed({ type: "received", link, received });
+		if (!this.isStalled) return this.#driver.feed({ type: "received", link, received });
 		this.#unread.set(link, (this.#unread.get(link) ?? 0) + 1);
 		this.#runInPhase("reading", () => {
 			this.#unread.set(link, this.#unread.get(link)! - 1);
@@ -394,7 +397,7 @@ export class SimulatedDaemon implements Host {
 		};
 	}
 
-	get #isStalled(): boolean {
+	get isStalled(): boolean {
 		return this.#simulation.clock.now < this.#stalledUntil + SECOND_PHASE_MS;
 	}
 

@@ -59,6 +59,8 @@ export class SimulatedDatabase {
 	#pending: (() => void)[] = [];
 	/** When the writes since the last fsync reach the disk. */
 	#syncAt = Infinity;
+	/** The writes that a power cut would undo. */
+	#unsynced: Records[] = [];
 	#answer: (input: Input) => void = () => {};
 	readonly #ownKey: () => string;
 	isFull = false;
@@ -96,6 +98,8 @@ export class SimulatedDatabase {
 			this.#syncIfDue();
 			store.write([{ ...records, durable: isDurable, batches: (records.batches ?? []).map(toRow) }]);
 			this.#syncAt = store.needsSync ? Math.min(this.#syncAt, this.#clock.now + SYNC_DELAY_MS) : Infinity;
+			if (store.needsSync) this.#unsynced.push(records);
+			else this.#unsynced = [];
 			done(null);
 		});
 	}
@@ -120,6 +124,7 @@ export class SimulatedDatabase {
 		for (const request of this.#pending.splice(0)) request();
 		this.#pending = [];
 		this.#store = null;
+		this.#unsynced = [];
 		this.#syncAt = Infinity;
 		this.#disk.sync();
 	}
@@ -130,6 +135,19 @@ export class SimulatedDatabase {
 		this.#disk = new Disk();
 		query(this.#disk, "INSERT INTO notes (name, text) VALUES (?, ?)", NOTES.lostKey, this.#ownKey());
 		this.#disk.sync();
+	}
+
+	/** Whether this batch of the key would survive a power cut now. */
+	isBatchDurable(key: string, seq: number): boolean {
+		this.#syncIfDue();
+		if (this.#unsynced.some(({ batches = [] }) => batches.some(({ batch }) => batch.key === key && batch.seq === seq))) return false;
+		return query(this.#disk, "SELECT 1 FROM journals WHERE key = ? AND seq >= ?", key, seq).length > 0;
+	}
+
+	isPrimeDurable(exponent: number): boolean {
+		this.#syncIfDue();
+		if (this.#unsynced.some(({ primes = [] }) => primes.some((prime) => prime.exponent === exponent))) return false;
+		return query(this.#disk, "SELECT 1 FROM primes WHERE exponent = ?", exponent).length > 0;
 	}
 
 	batchesOf(key: string): readonly Batch[] {
@@ -159,6 +177,7 @@ export class SimulatedDatabase {
 	#syncIfDue(): void {
 		if (this.#clock.now < this.#syncAt) return;
 		this.#disk.sync();
+		this.#unsynced = [];
 		this.#syncAt = Infinity;
 	}
 }

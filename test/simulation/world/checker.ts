@@ -31,6 +31,10 @@ export class Facts {
 	readonly claimedPrimes = new Set<number>();
 	/** The exponents for which an engine has returned a wrong residue. */
 	readonly miscomputed = new Set<number>();
+	/** Whether an odd peer has copied a wrong residue. */
+	hasCopies = false;
+	/** How many inputs all nodes have handled. */
+	steps = 0;
 	readonly testedBy = new Map<number, Set<Checker>>();
 
 	constructor(exponents: readonly number[]) {
@@ -38,6 +42,10 @@ export class Facts {
 	}
 }
 
+/** Ten times what the largest worlds need. */
+const MAX_STEPS = 500_000;
+/** A search wakes up between once and four times a second. */
+const MAX_IDLE_TIMERS = 60;
 const MAX_TESTS_PER_EXPONENT = 3;
 /** The promise of docs/SEARCH.md, section 4. */
 const TRUSTED_KEYS = { free: 16, perCheck: 32 };
@@ -67,6 +75,9 @@ export class Checker {
 	testsDone = 0;
 	#core!: Core;
 	#hasHadLink = false;
+	#idleTimers = 0;
+	/** The exponents that it has decided to double-check, or to test because another key calls them primes. */
+	readonly queuedChecks = new Set<number>();
 	/** The tests that the engine has not answered yet, and the same for claims. */
 	readonly #tests = new Set<number>();
 	readonly #claimTests = new Set<number>();
@@ -100,6 +111,9 @@ export class Checker {
 		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
 		this.#hasHadLink = false;
 		this.#core = core;
+		this.#idleTimers = 0;
+		this.queuedChecks.clear();
+		if (core.shared !== null) this.#watchChecks(core.shared);
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
@@ -140,18 +154,25 @@ export class Checker {
 			for (const exponent of this.#timesTested.keys())
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
 		for (const output of outputs) {
-			if (output.type === "test") this.#onTestStarted(output.exponent);
+			if (output.type === "test") this.#onTestStarted(output.exponent, input);
 			else if (output.type === "cancel") this.#tests.delete(output.exponent);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output.exponent, output.finder);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
 		const { shared } = this.#core;
+		assert(++this.#facts.steps < MAX_STEPS, "the nodes spin");
+		if (input.type === "sleep" || input.type === "stop")
+			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
 		for (const exponent of this.#tests) if (exponent >= MIN_SHARED_EXPONENT) running++;
 		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
+		const { to, workers } = this.options.searchOptions;
+		const hasIdleWorker = to === null && this.#core.node.base.primes.isSearching && this.#tests.size + this.#claimTests.size < workers;
+		this.#idleTimers = hasIdleWorker && shared.small.isDone && !this.daemon.isEngineFailing ? this.#idleTimers + 1 : 0;
+		assert(this.#idleTimers < MAX_IDLE_TIMERS, "a worker stays idle although the range has no end");
 	}
 
 	#onReset(): void {
@@ -162,13 +183,25 @@ export class Checker {
 
 	// Progress
 
-	#onTestStarted(exponent: number): void {
+	#onTestStarted(exponent: number, cause: Input): void {
+		const { node, shared } = this.#core;
+		// A test may have waited for the verdict on a claim.
+		const isOwnWork = shared?.tests.isCheck(exponent) !== true && cause.type !== "verdict";
+		assert(node.base.awake && (node.base.primes.isSearching || !isOwnWork), `tests ${exponent} although the search has to pause`);
 		assert(this.options.searchOptions.workers > 0, "a node without workers runs a test");
 		assert(exponent <= LARGEST_EXPONENT && isPrime(exponent), `the engine cannot test the exponent ${exponent}`);
 		assert(!this.#tests.has(exponent), `${exponent} is tested twice at the same time`);
 		this.#tests.add(exponent);
 		const { testsAtOnce } = this.options.searchOptions;
 		assert(this.#tests.size <= testsAtOnce + this.options.searchOptions.workers, `${this.#tests.size} tests are requested at once`);
+	}
+
+	#watchChecks({ evidence: { checks } }: SharedSearch): void {
+		const add = checks.add.bind(checks);
+		checks.add = (exponent, reason) => {
+			if (reason === "double-check" || reason === "prime") this.queuedChecks.add(exponent);
+			add(exponent, reason);
+		};
 	}
 
 	#onTested(exponent: number): void {
@@ -192,10 +225,18 @@ export class Checker {
 
 	#onSent(message: AnyMessage): void {
 		const announced = this.#announced;
-		if (message.msg_type === "PRIME" && message.msg_originator === this.options.id && message.data > 2) announced.primes.add(message.data);
-		if (message.msg_type !== "HAVE") return;
-		for (const [key, seq] of message.data.heads)
-			if (key === announced.key && !this.#facts.lostKeys.has(key)) announced.seq = Math.max(announced.seq, seq);
+		const { database } = this.daemon;
+		if (message.msg_type === "PRIME" && message.msg_originator === this.options.id && message.data > 2) {
+			assert(database.isPrimeDurable(message.data), `announced the prime ${message.data} before it was durable`);
+			announced.primes.add(message.data);
+		}
+		// A journal that is fetched back after a loss is safe with the peers.
+		if (message.msg_type !== "HAVE" || this.#facts.lostKeys.has(announced.key)) return;
+		for (const [key, seq] of message.data.heads) {
+			if (key !== announced.key || seq <= announced.seq) continue;
+			assert(database.isBatchDurable(key, seq), `announced the batch ${seq} before it was durable`);
+			announced.seq = seq;
+		}
 	}
 
 	#checkRestart(): void {
@@ -226,10 +267,18 @@ export class Checker {
 			const journals = numbers.map((number) => shared.journals.table.get(number));
 			return journals.map(({ key }) => key).sort();
 		};
+		const journals = shared.journals.table
+			.all()
+			.map(({ key, seq }) => `${key} ${seq}`)
+			.sort();
+		const forks = [...shared.journals.forks.keys()].sort();
 		const states = this.#facts.exponents.filter((each) => each >= MIN_SHARED_EXPONENT).map((each) => `${each} ${knowledge.state(each)}`);
 		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check only after a restart.
 		if (trust.trustedKeys.length >= TRUSTED_KEYS.free) return { setting, knowledge: { exponent, finder }, isAtLimit: true };
-		return { setting, knowledge: { exponent, finder, states, trusted: keysOf(trust.trustedKeys), rejected: keysOf(trust.rejectedKeys) } };
+		return {
+			setting,
+			knowledge: { exponent, finder, journals, forks, states, trusted: keysOf(trust.trustedKeys), rejected: keysOf(trust.rejectedKeys) },
+		};
 	}
 
 	// Truth
@@ -247,7 +296,9 @@ export class Checker {
 			case "own-journal-forked":
 				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
 			case "key-wrong": {
-				const { key, fault } = output.facts;
+				const { key, fault, exponent } = output.facts;
+				// A node that has miscomputed a residue believes it once a trusted key has copied it.
+				if (guiltyKeys.has(this.daemon.key) && exponent !== null && this.#facts.miscomputed.has(exponent) && this.#facts.hasCopies) return;
 				return assert((fault === "two-histories" ? lostKeys : guiltyKeys).has(key), `rejected the honest key ${key} for ${fault}`);
 			}
 			case "key-known": {

@@ -20,6 +20,11 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 	if (daemon.isUp && (shared === null ? !core.isDone : !shared.isFinished)) return "its range is not done";
 	if (daemon.isUp && daemon.options.exitsWhenDone === true) return "it does not exit";
 	if (daemon.isUp && checker.isTesting) return "it is still testing";
+	for (const exponent of daemon.isUp ? checker.queuedChecks : []) {
+		const { evidence } = shared!;
+		const isNeedless = evidence.checks.isTooFarAhead(exponent) || evidence.knowledge.state(exponent) === "factored";
+		if (!isNeedless && !evidence.isTestedHere(exponent)) return `its check of ${exponent} was never done`;
+	}
 	for (const exponent of facts.exponents) {
 		if (exponent < from || exponent > to || facts.miscomputed.has(exponent)) continue;
 		if (shared !== null && !shared.evidence.isResolved(exponent)) return `M${exponent} is not resolved`;
@@ -46,6 +51,9 @@ export function disagreement(one: Checker, other: Checker, isConfigured: boolean
 	const [own, theirs] = [a.node.base.primes.largest, b.node.base.primes.largest];
 	const isSettled = one.options.searchOptions.to !== null && other.options.searchOptions.to !== null;
 	if (isSettled && own.exponent < theirs.exponent) return `it lacks the prime ${theirs.exponent} of its peer`;
+	// Nodes with keys also weigh signatures and leases, of which they may know different ones.
+	const isCreditDisputed = own.exponent === theirs.exponent && own.exponent > 2 && own.finder !== theirs.finder;
+	if (isSettled && isCreditDisputed && a.shared === null && b.shared === null) return `it credits another node with ${own.exponent}`;
 	if (a.shared === null || b.shared === null) return null;
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
 	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) return "it leaves its peer out of the search";

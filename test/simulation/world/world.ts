@@ -28,6 +28,8 @@ const CALM_ROUND_MS = 15_000;
 const MAX_CALM_ROUNDS = 150;
 /** How long links and gossip get to settle: a redial, an eviction, and a few rounds of anti-entropy. */
 const SETTLE_MS = 300_000;
+/** Until then, a node may still use links that the faults have broken or delayed. */
+const EXIT_AFTER_FAULTS_MS = 20_000;
 /** The faults that worlds share with the simulations of the protocol. */
 const NETWORK_FAULTS = ["cut", "silence", "partition", "mend", "clog", "stall", "sleep", "reset", "disk"] as const satisfies Fault[];
 
@@ -114,6 +116,7 @@ export class World {
 		);
 		this.#configure(machine, 0.1);
 		this.#makeFallible(machine.daemon);
+		machine.daemon.onExit = () => this.#onExit(machine.daemon);
 		return machine;
 	}
 
@@ -140,6 +143,20 @@ export class World {
 			exitsWhenDone: config["exit-when-done"],
 			isProving: wantsProofs && config.from >= MIN_SHARED_EXPONENT && config.from <= MAX_PROVED_EXPONENT,
 		};
+	}
+
+	/** A node that exits because it is done leaves its whole journal with the peers that stay. */
+	#onExit({ core, key, port }: SimulatedDaemon): void {
+		if (core.shared === null || this.clock.now < this.#calmSince + EXIT_AFTER_FAULTS_MS) return;
+		const { seq } = core.shared.journals.table.own;
+		const partners = core.shared.journals.partners.active().map(({ peer }) => peer);
+		this.clock.after(1_000, () => {
+			for (const { daemon } of this.machines) {
+				if (!daemon.isUp || !partners.includes(daemon.port) || daemon.isStalled) continue;
+				const journal = daemon.core.shared?.journals.table.find(key);
+				assert(journal?.trust === "rejected" || (journal?.seq ?? 0) >= seq, `${port} left before ${daemon.port} had its results`);
+			}
+		});
 	}
 
 	/** The machines whose next shared test returns a wrong residue. */
@@ -208,7 +225,11 @@ export class World {
 		this.clock.after(this.random.pick([100, 3_000, 20_000]), () => !this.#isCalm && daemon.incarnation === incarnation && daemon.up());
 	}
 
-	#isCalm = false;
+	#calmSince = Infinity;
+
+	get #isCalm(): boolean {
+		return this.clock.now >= this.#calmSince;
+	}
 
 	#visit({ daemon }: Checker): void {
 		const { exponents, guiltyKeys, claimedPrimes } = this.#facts;
@@ -221,6 +242,7 @@ export class World {
 			const isTrue = ([exponent, kind, res64]: (typeof records)[number]): boolean =>
 				res64 === (kind === "L" ? residueOf(exponent) : prpResidueOf(exponent));
 			if (!records.every(isTrue)) guiltyKeys.add(key);
+			this.#facts.hasCopies ||= records.some((record) => published.includes(record) && !isTrue(record));
 			for (const record of records) if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
 			if (peer.batches.size <= 3) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
 		}
@@ -235,7 +257,7 @@ export class World {
 
 	#endFaults(): void {
 		this.#log("the faults end");
-		this.#isCalm = true;
+		this.#calmSince = this.clock.now;
 		this.connections.silent.clear();
 		this.connections.maxDelayMs = 20;
 		for (const { daemon } of this.machines) {
