@@ -116,6 +116,12 @@ export class BegunTests {
 		this.lostShare = 0;
 	}
 
+	/** Nothing else would bring the node back to a check or a second run, so it is tried again. */
+	onCheckFailed(exponent: number): void {
+		const entry = this.#entries.get(exponent);
+		if (entry !== undefined) entry.isRunning = false;
+	}
+
 	/** Call this before all running tests are cancelled. Checks and tests that are worth it continue later. */
 	suspend(now: number): void {
 		this.#refresh();

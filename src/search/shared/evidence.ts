@@ -91,10 +91,14 @@ export class Evidence {
 		return key === undefined ? undefined : this.#journalOf(key).key;
 	}
 
-	/** The kind of test that gives a residue comparable with those of other keys; undefined if they have none. */
+	/** The kind of test that gives a residue comparable with those of other keys, preferably one whose residues differ; undefined if they have none. */
 	kindToCheck(exponent: number): TestKind | undefined {
-		const records = this.knowledge.records(exponent).filter(({ key }) => key !== OWN);
-		return (["LL", "PRP"] as const).find((kind) => records.some((record) => record.kind === kind));
+		const records = this.knowledge.records(exponent).filter(({ key }) => !this.trust.isRejected(key));
+		const kinds = (["LL", "PRP"] as const).filter((kind) => records.some((record) => record.kind === kind && record.key !== OWN));
+		const differsAmong = (some: readonly KnownRecord[]) => (kind: TestKind) =>
+			new Set(some.filter((record) => record.kind === kind).map(({ res64 }) => res64)).size > 1;
+		const trusted = records.filter(({ key }) => this.trust.isTrusted(key));
+		return kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records)) ?? kinds[0];
 	}
 
 	/** Adds the results in a batch, a signed part of a journal, that was fetched from a peer. The log calls a batch a page. */

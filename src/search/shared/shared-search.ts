@@ -197,6 +197,7 @@ export class SharedSearch {
 			case "test-failed":
 				this.#feedSmallSearch(input);
 				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
+				else scheduler.begun.onCheckFailed(input.exponent);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
@@ -366,7 +367,13 @@ export class SharedSearch {
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
 		const exponent = this.isSearching ? scheduler.next(now) : undefined;
-		return exponent === undefined ? undefined : { exponent, reason: "own-block" };
+		if (exponent === undefined) return undefined;
+		// Only the disputed kind of test can decide a dispute.
+		return {
+			exponent,
+			reason: "own-block",
+			kind: evidence.knowledge.state(exponent) === "disputed" ? evidence.kindToCheck(exponent) : undefined,
+		};
 	}
 
 	#stopTests(now: number): void {
