@@ -19,6 +19,8 @@ export const CONTENDER_TIMEOUT_MS = 2_000;
 /** How many other peers a new peer is introduced to at once, at most. */
 export const MAX_INTRODUCTIONS = 16;
 
+/** A peer with a key has normally proved it this long after its link opened. */
+export const KEY_PROOF_WAIT_MS = 2_000;
 /** How many messages are kept while a link waits for the proof of a key: enough for a greeting with all its introductions. */
 export const MAX_HELD_MESSAGES = 2 * MAX_INTRODUCTIONS;
 

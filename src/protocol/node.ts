@@ -19,7 +19,7 @@ import { Claims } from "./claims.ts";
 import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustomRoutine } from "./custom-respond.ts";
 import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
 import { Keys } from "./keys.ts";
-import { TEST_BROADCAST_RATE } from "./limits.ts";
+import { KEY_PROOF_WAIT_MS, MAX_HELD_MESSAGES, TEST_BROADCAST_RATE } from "./limits.ts";
 import { idOfKey } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { Links, peersAssumedAlive } from "./links/links.ts";
@@ -87,6 +87,8 @@ export class Node {
 			case "timer":
 				if (!awake) return;
 				this.#toBase(now, input);
+				for (const link of this.links.values())
+					if (link.peer !== null && now >= link.openedAt + KEY_PROOF_WAIT_MS) this.#releaseHeld(now, link);
 				return this.links.dialDue(now);
 			case "opened":
 				return this.links.onOpened(now, input.opened);
@@ -173,9 +175,18 @@ export class Node {
 	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
 		if (this.base.hasSeen(message) && !this.claims.wouldChangeLargest(message)) return this.#respond(now, link, message);
 		if (!this.links.withinRate(now, link, "PRIME")) return;
+		if (this.#awaitsSignedCopy(now, link, message)) return void link.heldMessages.push(message);
 		if (!isSigned(message)) return this.#respond(now, link, message);
 		this.#toBase(now, { type: "alive", peer: link.peer! });
 		this.#keys.verifyPrime(link, message);
+	}
+
+	/** Peers greet without signatures, and repeat that once the keys are proved. Meanwhile the credit for a prime stays, or it could move there and back. */
+	#awaitsSignedCopy(now: number, link: PeerLink, message: PrimeMessage): boolean {
+		const mayProveKey = this.#options.key !== null && link.provedKey === null && now < link.openedAt + KEY_PROOF_WAIT_MS;
+		if (!mayProveKey || isSigned(message) || message.ttl > 0 || link.heldMessages.length >= MAX_HELD_MESSAGES) return false;
+		const credited = this.base.primes.creditedMessage(message.data);
+		return credited !== undefined && this.#keys.rules.takesPrecedence(message, credited);
 	}
 
 	/** The signature was either that of a PRIME, or (prime is null) the one by which the peer proves its key. */
@@ -206,9 +217,17 @@ export class Node {
 		this.#outbox.greet(link, first);
 		this.#emit({ type: "linked", partner: link.recipient });
 		// Among the held messages is the peer's first HAVE, which it does not repeat.
-		for (const message of link.heldMessages.splice(0))
-			if (link.isOpen && message.msg_type !== "PING" && message.msg_type !== "PONG")
-				this.#onReceived(now, link, { kind: "message", message });
+		this.#releaseHeld(now, link);
+	}
+
+	#releaseHeld(now: number, link: PeerLink): void {
+		if (link.heldMessages.length === 0) return;
+		for (const message of link.heldMessages.splice(0)) {
+			if (!link.isOpen || message.msg_type === "PING" || message.msg_type === "PONG") continue;
+			// An old PRIME must not pass for an answer that shows that this link still works.
+			if (message.msg_type === "PRIME" && message.msg_forwarder === link.peer) this.#onPrime(now, link, message);
+			else this.#onReceived(now, link, { kind: "message", message });
+		}
 	}
 
 	/** Hands a PING, PONG or PRIME to the base protocol, or to the user's own respond function. */

@@ -21,7 +21,7 @@ export class PeerLink extends Liveness {
 	standby: PeerLink | null = null;
 	/** True while this link claims the peer id of an earlier link without a proof, and a PING is testing whether the earlier link still works. */
 	isContender = false;
-	/** Messages that arrived while the link had to wait for the proof of its peer's key. They are handled once it is bound. */
+	/** Messages that wait for the proof of the peer's key, because the link is not bound yet or because a signed copy may follow. */
 	readonly heldMessages: AnyMessage[] = [];
 	/** The number of protocol violations so far. */
 	faults = 0;
