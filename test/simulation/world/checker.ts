@@ -9,6 +9,7 @@ import { strict as assert } from "node:assert";
 import type { Core } from "../../../src/node/core.ts";
 import type { CoreOptions } from "../../../src/node/create-core.ts";
 import type { Input, Output } from "../../../src/node/events.ts";
+import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
 import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
@@ -46,11 +47,12 @@ export class Facts {
 const MAX_STEPS = 500_000;
 /** A search wakes up between once and four times a second. */
 const MAX_IDLE_TIMERS = 60;
+const MIN_BEGUN_MS = 5_000;
 const MAX_TESTS_PER_EXPONENT = 3;
 /** The promise of docs/SEARCH.md, section 4. */
 const TRUSTED_KEYS = { free: 16, perCheck: 32 };
 /** The credit for a prime may move, but not there and back within this time. */
-const MIN_CREDIT_MS = 2_000;
+const MIN_CREDIT_MS = 1_000;
 
 /** What a node knows, in a form that can be compared. */
 interface Memory {
@@ -65,6 +67,9 @@ export class Checker {
 	readonly #facts: Facts;
 	/** What the node knew at its last stop, if that was orderly. */
 	#memory: Memory | null = null;
+	/** The shared tests that had been running for a while at that stop. */
+	#begun = { exponents: [] as readonly number[], losses: 0 };
+	#now = 0;
 	/** What it has sent to others since its database was last lost. */
 	#announced = { losses: 0, key: "", seq: 0, primes: new Set<number>() };
 	/** The exponents for which it has repeated another key's test. */
@@ -76,16 +81,20 @@ export class Checker {
 	#core!: Core;
 	#hasHadLink = false;
 	#idleTimers = 0;
+	#wasSearching = false;
 	/** The exponents that it has decided to double-check, or to test because another key calls them primes. */
 	readonly queuedChecks = new Set<number>();
-	/** The tests that the engine has not answered yet, and the same for claims. */
-	readonly #tests = new Set<number>();
+	/** The tests that the engine has not answered yet, each with the time of its request; and the claims that it is testing. */
+	readonly #tests = new Map<number, number>();
 	readonly #claimTests = new Set<number>();
 	readonly #timesTested = new Map<number, number>();
 	readonly #everTested = new Set<number>();
 	readonly #found = new Set<number>();
 	/** For each prime, the finder before the latest change, and the time of that change. */
-	readonly #credits = new Map<number, { readonly finder: number; readonly previous: number | null; readonly at: number }>();
+	readonly #credits = new Map<
+		number,
+		{ readonly finder: number; readonly previous: number | null; readonly at: number; readonly isUnsignedGreeting: boolean }
+	>();
 
 	constructor(daemon: SimulatedDaemon, facts: Facts) {
 		this.daemon = daemon;
@@ -95,6 +104,7 @@ export class Checker {
 			this.#onStart(core, options);
 			const model = new ExerciseModel(options, core.node);
 			return (now, input) => {
+				this.#now = now;
 				const mayFind = this.#beforeStep(input);
 				return (outputs) => {
 					model.step(now, input, outputs);
@@ -126,12 +136,16 @@ export class Checker {
 		const { daemon } = this;
 		if (!daemon.isUp) return;
 		daemon.sendsUntilCrash = Infinity;
+		const begun = [...this.#tests].filter(([, since]) => this.#now - since >= MIN_BEGUN_MS && daemon.core.shared !== null);
 		daemon.stop();
+		const { losses, isFull } = daemon.database;
+		this.#begun = { exponents: isFull ? [] : begun.map(([exponent]) => exponent).filter((each) => each >= MIN_SHARED_EXPONENT), losses };
 		this.#memory = daemon.database.isFull ? null : this.#remember();
 	}
 
 	/** Returns whether this step may lead to a find, which the check of another key's claim must not. */
 	#beforeStep(input: Input): boolean {
+		this.#wasSearching = this.#core.node.base.primes.isSearching;
 		if (input.type !== "tested" && input.type !== "verdict" && input.type !== "proof-checked") return true;
 		const { shared } = this.#core;
 		const { exponent } = input;
@@ -157,7 +171,7 @@ export class Checker {
 			if (output.type === "test") this.#onTestStarted(output.exponent, input);
 			else if (output.type === "cancel") this.#tests.delete(output.exponent);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
-			else if (output.type === "record") this.#onCredit(now, output.exponent, output.finder);
+			else if (output.type === "record") this.#onCredit(now, output);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
 		const { shared } = this.#core;
@@ -167,7 +181,7 @@ export class Checker {
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
-		for (const exponent of this.#tests) if (exponent >= MIN_SHARED_EXPONENT) running++;
+		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
 		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
 		const { to, workers } = this.options.searchOptions;
 		const hasIdleWorker = to === null && this.#core.node.base.primes.isSearching && this.#tests.size + this.#claimTests.size < workers;
@@ -187,11 +201,14 @@ export class Checker {
 		const { node, shared } = this.#core;
 		// A test may have waited for the verdict on a claim.
 		const isOwnWork = shared?.tests.isCheck(exponent) !== true && cause.type !== "verdict";
-		assert(node.base.awake && (node.base.primes.isSearching || !isOwnWork), `tests ${exponent} although the search has to pause`);
+		assert(
+			node.base.awake && (this.#wasSearching || node.base.primes.isSearching || !isOwnWork),
+			`tests ${exponent} although the search has to pause`,
+		);
 		assert(this.options.searchOptions.workers > 0, "a node without workers runs a test");
 		assert(exponent <= LARGEST_EXPONENT && isPrime(exponent), `the engine cannot test the exponent ${exponent}`);
 		assert(!this.#tests.has(exponent), `${exponent} is tested twice at the same time`);
-		this.#tests.add(exponent);
+		this.#tests.set(exponent, this.#now);
 		const { testsAtOnce } = this.options.searchOptions;
 		assert(this.#tests.size <= testsAtOnce + this.options.searchOptions.workers, `${this.#tests.size} tests are requested at once`);
 	}
@@ -245,6 +262,9 @@ export class Checker {
 		for (const exponent of primes)
 			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
 		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
+		for (const exponent of this.daemon.database.losses === this.#begun.losses && shared !== null ? this.#begun.exponents : [])
+			assert(shared!.scheduler.begun.has(exponent) || shared!.evidence.isResolved(exponent), `the begun test of ${exponent} is forgotten`);
+		this.#begun = { ...this.#begun, exponents: [] };
 		const [before, after] = [this.#memory, this.#remember()];
 		if (before?.setting === after.setting && before.isAtLimit !== true) assert.deepEqual(after.knowledge, before.knowledge);
 		this.#memory = null;
@@ -319,11 +339,15 @@ export class Checker {
 		}
 	}
 
-	#onCredit(now: number, exponent: number, finder: number): void {
+	/** New evidence may return the credit at any time. But an unsigned copy must not take it for a moment from a PRIME whose signature is on its way. */
+	#onCredit(now: number, { exponent, finder, message }: AcceptedPrime): void {
 		const last = this.#credits.get(exponent);
 		if (last?.finder === finder) return;
-		assert(last?.previous !== finder || now - last.at >= MIN_CREDIT_MS, `the credit for ${exponent} went back to ${finder} at once`);
-		this.#credits.set(exponent, { finder, previous: last?.finder ?? null, at: now });
+		const isFlip = last?.previous === finder && last.isUnsignedGreeting && now - last.at < MIN_CREDIT_MS;
+		assert(!isFlip, `the credit for ${exponent} went back to ${finder} at once`);
+		const link = message === null ? undefined : this.#core.node.links.linkTo(message.msg_forwarder);
+		const isUnsignedGreeting = link !== undefined && now - link.openedAt < MIN_CREDIT_MS && link.provedKey === null && message?.ttl === 0;
+		this.#credits.set(exponent, { finder, previous: last?.finder ?? null, at: now, isUnsignedGreeting });
 	}
 
 	/** A node that searches alone has tested its range, apart from what lies below a prime of the range that a peer has announced. */

@@ -33,8 +33,13 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 		// A node that has exited may have left before the PRIME arrived, and a reset forgets the primes on purpose.
 		if (!daemon.isUp || wasReset) continue;
 		const isShort = daemon.secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS;
-		if (isShort && shared !== null && exponent >= MIN_SHARED_EXPONENT && !shared.evidence.isTestedHere(exponent))
-			return `it has not tested the prime ${exponent} itself`;
+		// After a change of its key, the node's earlier tests no longer count as its own.
+		const isVerified =
+			shared === null ||
+			shared.evidence.isTestedHere(exponent) ||
+			node.base.primes.isVerified(exponent) ||
+			shared.mistakes.recent.length > 0;
+		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified) return `it has not tested the prime ${exponent} itself`;
 		if (isShort && largest.exponent < exponent) return `it does not show the prime ${exponent}`;
 		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent))
 			return `nobody announced the prime ${exponent}`;

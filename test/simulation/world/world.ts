@@ -149,10 +149,13 @@ export class World {
 	#onExit({ core, key, port }: SimulatedDaemon): void {
 		if (core.shared === null || this.clock.now < this.#calmSince + EXIT_AFTER_FAULTS_MS) return;
 		const { seq } = core.shared.journals.table.own;
-		const partners = core.shared.journals.partners.active().map(({ peer }) => peer);
+		const ports = core.shared.journals.partners.active().map(({ peer }) => peer);
+		const partners = this.machines
+			.filter(({ daemon }) => ports.includes(daemon.port))
+			.map(({ daemon }) => [daemon, daemon.incarnation] as const);
 		this.clock.after(1_000, () => {
-			for (const { daemon } of this.machines) {
-				if (!daemon.isUp || !partners.includes(daemon.port) || daemon.isStalled) continue;
+			for (const [daemon, incarnation] of partners) {
+				if (!daemon.isUp || daemon.incarnation !== incarnation || daemon.isStalled) continue;
 				const journal = daemon.core.shared?.journals.table.find(key);
 				assert(journal?.trust === "rejected" || (journal?.seq ?? 0) >= seq, `${port} left before ${daemon.port} had its results`);
 			}
