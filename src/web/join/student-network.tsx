@@ -8,10 +8,10 @@ import { classes, Mersenne } from "../common/ui.tsx";
 const REFRESH_INTERVAL_MS = 3_000;
 /** The size of the picture and the radius of the ring, in SVG units. */
 const WIDTH = 460;
-const HEIGHT = 300;
+const HEIGHT = 310;
 const RADIUS = 120;
 /** In a larger network there is no room for names. The caption names the student's neighbours. */
-const MAX_NODES_WITH_NAMES = 24;
+const MAX_NODES_WITH_NAMES = 16;
 
 function useClassNetwork(): ClassNetwork | null {
 	const [network, setNetwork] = useState<ClassNetwork | null>(null);
@@ -48,6 +48,7 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 			.filter((link) => link.every((end) => angles.has(end)))
 			.map(([a, b]) => `M${pointOf(a).x} ${pointOf(a).y}L${pointOf(b).x} ${pointOf(b).y}`)
 			.join("");
+	const hasNames = nodes.length <= MAX_NODES_WITH_NAMES;
 	const nodeRadius = Math.min(9, (2.4 * RADIUS) / nodes.length);
 	const drawNode = (node: ClassNetwork["nodes"][number]) => {
 		const isSelf = node.id === id;
@@ -58,16 +59,16 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 			<g key={node.id} class={classes(isSelf && "own", node.largest === record?.exponent && "informed")}>
 				<title>{node.name}</title>
 				<circle cx={x} cy={y} r={isSelf ? nodeRadius + 3 : nodeRadius} />
-				{(isSelf || nodes.length <= MAX_NODES_WITH_NAMES) && (
-					<text x={label.x} y={label.y + (isSelf ? 1 : 4)} text-anchor={Math.abs(x) < 1 ? "middle" : sideAnchor}>
-						{isSelf ? "you" : truncate(node.name, 12)}
+				{(isSelf || hasNames) && (
+					<text x={label.x} y={label.y + (isSelf ? 0 : 6)} text-anchor={Math.abs(x) < 1 ? "middle" : sideAnchor}>
+						{isSelf ? "you" : truncate(node.name, 10)}
 					</text>
 				)}
 			</g>
 		);
 	};
 	return (
-		<figure class="class-network">
+		<figure class={classes("class-network", !hasNames && "large")}>
 			<svg viewBox={`${-WIDTH / 2} ${-HEIGHT / 2} ${WIDTH} ${HEIGHT}`} role="img" aria-label="The nodes of the class and their links">
 				<path d={pathOf(links.filter((link) => !isOwn(link)))} />
 				<path class="own" d={pathOf(links.filter(isOwn))} />

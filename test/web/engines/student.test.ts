@@ -55,6 +55,7 @@ for (const engine of ENGINES)
 			await until("she has joined again", () => teacher.stderr.split(`node ${id}: started again`).length > joinsBefore);
 			await until("her results are back", async () => (await ada()).condition === "judged");
 			expect(await students()).toHaveLength(5);
-			expect(await tab.errors()).toEqual([]);
+			// Firefox lists the lost WebSocket among the page's errors.
+			expect((await tab.errors()).filter((error) => !error.includes("ws://"))).toEqual([]);
 		});
 	});
