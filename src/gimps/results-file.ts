@@ -18,13 +18,13 @@ export class ResultsFile {
 	}
 
 	linesAbout(exponent: number): readonly ByteString[] {
-		this.#refresh();
+		this.refresh();
 		return this.#linesByExponent.get(exponent) ?? [];
 	}
 
 	/** The length of the text, and whether its last line is complete. */
 	get end(): { readonly offset: number; readonly isTerminated: boolean } {
-		this.#refresh();
+		this.refresh();
 		return { offset: this.#length, isTerminated: this.#isTerminated };
 	}
 
@@ -51,7 +51,8 @@ export class ResultsFile {
 		this.#fingerprint = this.#currentFingerprint();
 	}
 
-	#refresh(): void {
+	/** Reads the file if it has changed. */
+	refresh(): void {
 		const fingerprint = this.#currentFingerprint();
 		if (fingerprint === this.#fingerprint) return;
 		const text = readText(this.path);

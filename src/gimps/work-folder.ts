@@ -85,6 +85,8 @@ export class WorkFolder {
 		const { folder, dataDir, log } = this.#options;
 		return this.#enqueue(async () => {
 			checkLink(folder);
+			// A results file that cannot be read is reported before any work is done.
+			this.#results.refresh();
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
 			// Earlier versions stored a single recording, in this file.
 			const oldLog = join(dataDir, "recording.json");
