@@ -17,18 +17,13 @@ interface Definition<Table extends Options, Args> extends Pick<CommandModule, "c
 	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Args>) => void | Promise<void>;
 }
 
-export type ParsedCommand = () => void | Promise<void>;
-
 export const NO_OPTIONS = {};
 
 export function defineCommand<Table extends Options, Args>(options: Table, definition: Definition<Table, Args>): Command {
 	const { builder, handler, ...help } = definition;
-	// Whenever a handler returns, yargs formats the whole help text, which slows every start. So this handler throws a function, which main.ts catches and runs.
-	const throwCommand = (argv: ArgumentsCamelCase<Args>): never => {
-		throw (() => handler(readConfig(options, argv, process.env), argv)) satisfies ParsedCommand;
-	};
+	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> => handler(readConfig(options, argv, process.env), argv);
 	const build = (yargs: Argv): Argv<Args> => addOptions(builder(yargs), options);
-	return { addTo: (yargs) => yargs.command({ ...help, builder: build, handler: throwCommand }), options };
+	return { addTo: (yargs) => yargs.command({ ...help, builder: build, handler: run }), options };
 }
 
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {

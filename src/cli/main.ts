@@ -6,7 +6,7 @@ import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKeba
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { VERSION } from "../platform/version.ts";
-import { isNpmStart, NODE_COMMAND_HINT, type ParsedCommand } from "./command.ts";
+import { isNpmStart, NODE_COMMAND_HINT } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 import { installProcessHandlers } from "./shutdown.ts";
 
@@ -65,7 +65,7 @@ const parser = commands
 // 3. Parse the arguments, and run the command.
 try {
 	refuseLongDashes();
-	await parseCommand()?.();
+	await parser.parseAsync();
 } catch (error) {
 	if (!(error instanceof Error)) throw error;
 	const isUsageError = error instanceof UsageError || error.name === "YError";
@@ -101,17 +101,6 @@ function guessCommand(): string | undefined {
 function extractCommand(): string[] {
 	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
-}
-
-/** Returns the function that runs the command; undefined for --help and the like. Handlers throw it to skip slow work that yargs does after they return. */
-function parseCommand(): ParsedCommand | undefined {
-	try {
-		parser.parseSync();
-		return undefined;
-	} catch (thrown) {
-		if (typeof thrown === "function") return thrown as ParsedCommand;
-		throw thrown;
-	}
 }
 
 /** Chat programs and word processors replace -- by a long dash. The value of an option may begin with one. */
