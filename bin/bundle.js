@@ -18,15 +18,18 @@ const ENTRY_POINTS = [
 	"protocol/respond.ts",
 	"storage/database-thread.ts",
 ];
+/** The entry points of the package. They are bundled together, so that they share their common code. */
+const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /** How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share one file. */
 const SPLITTING = {
 	"cli/main.ts": { groups: [{ name: "common", minShareCount: 4 }] },
 	"engine/process/compute-main.ts": true,
+	[LIBRARY[0]]: true,
 };
 /** Packages that are included in the bundles, with their dependencies. Node would need ten milliseconds to find the files of a small package. */
 const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
-const OUTPUT_OF_OTHER_STEPS = /^(\.built-)?(kernels|python|page|standalone)$/;
+const OUTPUT_OF_OTHER_STEPS = /^(\.built-)?(kernels|python|page|standalone|types)$/;
 
 /** Built-in modules that load slowly and that most commands do not use. Only functions may be imported from them. */
 const LAZY_MODULES = /(crypto|v8|vm)$/;
@@ -44,14 +47,14 @@ const directBuiltins = {
 };
 
 for (const name of readdirSync("dist")) if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
-const bundles = await Promise.all(ENTRY_POINTS.map(bundle));
+const bundles = await Promise.all([...ENTRY_POINTS.map((file) => bundle(file)), bundle(...LIBRARY)]);
 writeFileSync("dist/LICENSES", licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))));
 
-/** Makes dist/a/b.js from src/a/b.ts. */
-function bundle(file) {
+/** Makes dist/a/b.js from src/a/b.ts. Further files must be in the same folder. */
+function bundle(file, ...others) {
 	const folder = dirname(file);
 	return build({
-		input: join("src", file),
+		input: [file, ...others].map((name) => join("src", name)),
 		platform: "node",
 		external: (id, importer = "") =>
 			!id.startsWith(".") && !isAbsolute(id) && !BUNDLED_PACKAGES.includes(id) && !importer.includes("node_modules"),

@@ -24,6 +24,7 @@ try {
 	// The package is optional, and the build must notice when it is installed later.
 	const pyodide = ["node_modules/pyodide/package.json"].filter((file) => existsSync(file));
 	build("python", ["src/python/gimps_node", "src/python/NOTICE", "bin/pack-python.js", ...pyodide], [node, "bin/pack-python.js"]);
+	build("types", ["src"], [node, "node_modules/typescript/bin/tsc", "-p", "src/library"]);
 	const vite = (...config) => [node, "node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn", ...config];
 	build("page", ["src", "package-lock.json"], vite());
 	// The standalone page needs no server: it contains the protocol, and simulates its nodes.

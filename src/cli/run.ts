@@ -1,8 +1,7 @@
-// The command run: runs one node (daemon/daemon.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
+// The command run: runs one node (daemon/running-node.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
 // cleanly. A cluster of gimps-node processes starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
-import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
-import type { Daemon } from "../daemon/daemon.ts";
+import { NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
 import type { ConditionerMessage, HeldReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
@@ -21,60 +20,37 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 			.example("$0 --port 5002 --peers 5001", "a second node on the same machine")
 			.example("$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7", "a node on a LAN, where each needs its own id")
 			.example("$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"),
-	handler: runNode,
+	handler: run,
 });
 
-async function runNode(config: NodeConfig): Promise<void> {
-	checkNode(config);
+async function run(config: NodeConfig): Promise<void> {
 	// These modules are imported this late because the help and some other commands load this file too, and would be delayed by them.
-	const respond = config.respond === null ? undefined : await (await import("../daemon/respond-file.ts")).readRespond(config.respond);
-	const [{ startDaemon }, { openLog }] = await Promise.all([import("../daemon/daemon.ts"), import("../daemon/reports/log.ts")]);
+	const [{ runNode }, { openLog }] = await Promise.all([import("../daemon/running-node.ts"), import("../daemon/reports/log.ts")]);
 	// A node keeps running if nobody reads its log.
 	process.stdout.off("error", exitOnOutputError);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
 	const { end: closeLog, ...log } = openLog({ node: config.id ?? config.port, level: config["log-level"], show });
 
-	/** The current node. supervise() replaces it at a restart. */
-	let starting = startDaemon(config, { ...log, respond });
-	let isStopping = false;
-	/** Signals and messages that arrive while the node is starting wait for it. If the start fails, they are dropped. */
-	const whenStarted = (action: (daemon: Daemon) => unknown): void => void starting.then(action, () => {});
-	const stop = async (daemon: Daemon, exitCode = 0): Promise<void> => {
-		isStopping = true;
-		await daemon.stop();
-		await closeLog();
-		process.exit(exitCode);
-	};
-	/** Handles --exit-when-done. Also restarts the node if its key is "spent", that is, no longer usable for signing. It then gets a new key. */
-	const supervise = async (daemon: Daemon): Promise<void> => {
-		if (config["exit-when-done"]) {
-			void daemon.done().then(() => stop(daemon));
-			void daemon.gaveUp().then(() => stop(daemon, 1));
-		}
-		await daemon.keySpent();
-		if (isStopping) return;
-		await daemon.stop();
-		starting = startDaemon(config, { ...log, respond });
-		await supervise(await starting);
-	};
-
-	onStopSignal(() => whenStarted(stop));
-	const first = await starting.catch((error: NodeJS.ErrnoException) => {
-		throw new CommandError(explainStartError(error, config));
+	const node = runNode(config, log);
+	onStopSignal(node.stop);
+	node.whenStarted(() => {
+		// A cluster sends simulated network conditions, and the results of prime checks that it runs once for all its nodes.
+		const onMessage = (message: ConditionerMessage | CheckAnswer): void =>
+			node.whenStarted((daemon) => daemon.handleClusterMessage(message, sendToCluster));
+		if (process.connected) process.on("message", onMessage);
+		// Under a flood of messages V8 would let the heap grow to three times its live size. The flag is set this late because it would slow the start.
+		setFlagsFromString("--memory-saver-mode");
+		sendToCluster({ type: "ready" });
 	});
-	// A cluster sends simulated network conditions, and the results of prime checks that it runs once for all its nodes.
-	const onMessage = (message: ConditionerMessage | CheckAnswer): void =>
-		whenStarted((daemon) => daemon.handleClusterMessage(message, sendToCluster));
-	if (process.connected) process.on("message", onMessage);
-	// Under a flood of messages V8 would let the heap grow to three times its live size. The flag is set this late because it would slow the start.
-	setFlagsFromString("--memory-saver-mode");
-	sendToCluster({ type: "ready" });
-	void supervise(first).catch(async (error: NodeJS.ErrnoException) => {
-		process.stderr.write(`gimps-node: ${explainStartError(error, config)}\n`);
+	try {
+		if ((await node.stopped) === "gave-up") process.exitCode = 1;
+	} catch (error) {
+		throw new CommandError(explainStartError(error as Error, config));
+	} finally {
 		await closeLog();
-		process.exit(1);
-	});
+	}
+	process.exit();
 }
 
 /** Tells the cluster that the node is listening. */

@@ -2,7 +2,6 @@
 // maintenance, and shut down in the right order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
@@ -110,12 +109,14 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
 	return {
+		/** Plain data: the answer to GET /state. */
+		status: () => view.state(),
 		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
-		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
+		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS, timers),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.shared?.needsNewKey === true, 0),
+		keySpent: () => waitUntil(() => core.shared?.needsNewKey === true, 0, timers),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
-		gaveUp: () => waitUntil(() => core.shared?.mistakes.hasGivenUp === true, 0),
+		gaveUp: () => waitUntil(() => core.shared?.mistakes.hasGivenUp === true, 0, timers),
 		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
 		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
 			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks the cluster to test the primes that peers announce.
@@ -159,14 +160,16 @@ function maintain(
 	logProgress({ now: clock.now(), above: searchedAbove(core), ...work });
 }
 
-/** Polls the condition, and resolves once it has been true at every poll for `durationMs`. */
-async function waitUntil(condition: () => boolean, durationMs: number): Promise<void> {
+/** Polls the condition, and resolves once it has been true at every poll for `durationMs`. Adds its timer to `timers`. */
+function waitUntil(condition: () => boolean, durationMs: number, timers: NodeJS.Timeout[]): Promise<void> {
 	let trueSince: number | null = null;
-	while (trueSince === null || performance.now() - trueSince < durationMs) {
-		await sleep(POLL_INTERVAL_MS, undefined, { ref: false });
-		if (condition()) trueSince ??= performance.now();
-		else trueSince = null;
-	}
+	return new Promise((resolve) => {
+		const poll = (): void => {
+			trueSince = condition() ? (trueSince ?? performance.now()) : null;
+			if (trueSince !== null && performance.now() - trueSince >= durationMs) resolve();
+		};
+		timers.push(setInterval(poll, POLL_INTERVAL_MS).unref());
+	});
 }
 
 /** The default name with --join. Undefined if the host name says nothing: it is empty, "localhost", a number, or the hex id of a container. */

@@ -1,8 +1,9 @@
 // The npm package: it is packed, installed in another folder from npm's cache, and used there.
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
 import { ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
@@ -50,6 +51,44 @@ test.skipIf(skipReason !== undefined)("prints its own version in every folder", 
 	const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { version: string };
 	const called = spawnSync(program[0], [program[1], "--version"], { cwd: app, encoding: "utf8" });
 	expect([called.status, called.stdout.trim()]).toEqual([0, version]);
+});
+
+/** The code samples of the docs. A line that prints ends with a comment that shows its output. */
+const examples = ["README.md", "docs/LIBRARY.md"].flatMap((page) =>
+	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!),
+);
+
+test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index, code.split("\n")[0]]))(
+	"runs example %i: %s",
+	async (index) => {
+		const first = await freePorts(2);
+		const code = examples[index]!.replaceAll(/\b500([12])\b/g, (_, n) => String(first + Number(n) - 1));
+		const file = join(app, `run-${index}.mts`);
+		writeFileSync(file, code);
+		const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: bed.folder(), timeout: 200_000 });
+		expect(stdout).toBe([...code.matchAll(/^console\.log.*; \/\/ (.*)$/gm)].map(([, output]) => `${output}\n`).join(""));
+	},
+);
+
+test.skipIf(skipReason !== undefined)("has declarations with which the examples pass the type checker", () => {
+	const files = examples.map((code, index) => (writeFileSync(join(app, `check-${index}.mts`), code), `check-${index}.mts`));
+	const types = ["--types", "node", "--typeRoots", `${ROOT}node_modules/@types`];
+	const args = [
+		`${ROOT}node_modules/typescript/bin/tsc`,
+		"--noEmit",
+		"--strict",
+		"--module",
+		"nodenext",
+		"--target",
+		"esnext",
+		...types,
+		...files,
+	];
+	expect(spawnSync(process.execPath, args, { cwd: app, encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
+});
+
+test.skipIf(skipReason !== undefined)("has no build scripts", () => {
+	expect(readdirSync(join(installedAt, "bin")).filter((name) => /setup|bundle|check|archives/.test(name))).toEqual([]);
 });
 
 /** The Node of the login shell, if it is too old. */

@@ -1,0 +1,55 @@
+// Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
+// again with a new key if the old one can no longer sign, and stops it on request or at the end of
+// its range.
+import { checkNode, type NodeConfig } from "../config/options.ts";
+import type { NodeState } from "../http/contract.ts";
+import { type Daemon, startDaemon } from "./daemon.ts";
+import type { DaemonLog } from "./reports/log.ts";
+import { readRespond } from "./respond-file.ts";
+
+/** Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after too many wrong results. */
+export type StopReason = "requested" | "done" | "gave-up";
+
+export interface RunningNode {
+	/** Resolves once the node listens and has loaded its results. Rejects if it cannot start. */
+	readonly started: Promise<void>;
+	/** Resolves when the node has stopped. Rejects if it could not start, or not start again. */
+	readonly stopped: Promise<StopReason>;
+	/** Available once `started` has resolved. */
+	readonly status: () => NodeState;
+	/** Calls the action with the current daemon. During a start it waits; if that fails, it is dropped. */
+	readonly whenStarted: (action: (daemon: Daemon) => unknown) => void;
+	/** Asks the node to save its work and stop. May be called at any time, and repeatedly. */
+	readonly stop: () => void;
+}
+
+/** Throws UsageError for options that contradict each other. */
+export function runNode(config: NodeConfig, log: Omit<DaemonLog, "end">): RunningNode {
+	checkNode(config);
+	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
+	const respond = config.respond === null ? undefined : readRespond(config.respond);
+	let daemon: Daemon;
+	const start = async (): Promise<Daemon> => (daemon = await startDaemon(config, { ...log, respond: await respond }));
+	let starting = start();
+	const started = starting.then(() => {});
+	const supervise = async (): Promise<StopReason> => {
+		await started;
+		for (;;) {
+			if (config["exit-when-done"]) {
+				void daemon.done().then(() => stop("done"));
+				void daemon.gaveUp().then(() => stop("gave-up"));
+			}
+			const reason = await Promise.race([stopRequested, daemon.keySpent()]);
+			await daemon.stop();
+			if (reason !== undefined) return reason;
+			await (starting = start());
+		}
+	};
+	return {
+		started,
+		stopped: supervise(),
+		status: () => daemon.status(),
+		whenStarted: (action) => void starting.then(action, () => {}),
+		stop: () => stop("requested"),
+	};
+}

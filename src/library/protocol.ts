@@ -1,0 +1,54 @@
+// The entry point `gimps-node/protocol`: the base protocol (PING, PONG, PRIME) as a state machine
+// without I/O, for a transport of one's own. It also runs in browsers. docs/LIBRARY.md has an example.
+import { BASE_RULES, type Input, type Output } from "../protocol/base/events.ts";
+import { PRIME_TTL } from "../protocol/base/limits.ts";
+import { type Message, READERS, readLine, type Received } from "../protocol/base/messages.ts";
+import { BaseNode } from "../protocol/base/node.ts";
+import { TIMING } from "../protocol/base/routines.ts";
+import { failsQuickCheck } from "../search/exponents.ts";
+
+export type { Input, Message, Output };
+
+export interface CoreOptions {
+	readonly id: number;
+	/** The first msg_id, larger than any that this id used in an earlier run. Default: 1. */
+	readonly firstMessageId?: number;
+	/** Whether the core asks for primes with the output "search". Default: false. */
+	readonly searches?: boolean;
+	/** Returns a number from 0 up to, but not including, 1. Default: Math.random. */
+	readonly random?: () => number;
+}
+
+export interface CoreStatus {
+	readonly id: number;
+	readonly awake: boolean;
+	readonly peers: readonly number[];
+	/** The largest accepted prime is 2^exponent - 1. */
+	readonly largest: { readonly exponent: number; readonly finder: number };
+}
+
+export interface Core {
+	/** Takes what has happened at the time `now`, in milliseconds. Returns what must be done, in order. */
+	handle(now: number, input: Input): readonly Output[];
+	/** When the input "timer" is due. It may change with every input. */
+	timerAt(): number;
+	status(): CoreStatus;
+}
+
+export function createCore({ id, firstMessageId = 1, searches = false, random = Math.random }: CoreOptions): Core {
+	const options = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
+	const node = new BaseNode(options, { random, refutes: failsQuickCheck, rules: BASE_RULES });
+	return {
+		handle: (now, input) => node.handle(now, input),
+		timerAt: () => node.timerAt(),
+		status: () => {
+			const { exponent, finder } = node.primes.largest;
+			return { id, awake: node.awake, peers: Array.from(node.peers.values(), (peer) => peer.id), largest: { exponent, finder } };
+		},
+	};
+}
+
+/** Parses a line from a peer, without its newline. Never throws: an invalid line is a "fault". */
+export function parseLine(line: string): Received<Message> {
+	return readLine(line, READERS);
+}
