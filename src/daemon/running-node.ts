@@ -31,7 +31,7 @@ export function runNode(config: NodeConfig, log: Omit<DaemonLog, "end">): Runnin
 	let daemon: Daemon;
 	const start = async (): Promise<Daemon> => (daemon = await startDaemon(config, { ...log, respond: await respond }));
 	let starting = start();
-	const started = starting.then(() => {});
+	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
 		await started;
 		for (;;) {
