@@ -73,11 +73,12 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 
 	// In a long range, the first segments of large exponents reach beyond the test for one word.
 	it.each([
-		[160_001_659, 165_558_196_613_753n],
-		[2_147_483_647, 295_257_526_626_031n],
-		[2_000_000_087, 14_765_332_642_291_943n],
-	])("finds the known factor of M%i in a search from k = 1 to a great depth", async (exponent, factor) => {
-		expect(await find(exponent, 1, 2 ** 50, each)).toBe(factor);
+		[160_001_659, [165_558_196_613_753n]],
+		// Two of its factors can be in the same segment.
+		[2_147_483_647, [295_257_526_626_031n, 87_054_709_261_955_177n]],
+		[2_000_000_087, [14_765_332_642_291_943n]],
+	])("finds a known factor of M%i in a search from k = 1 to a great depth", async (exponent, factors) => {
+		expect(factors).toContain(await find(exponent, 1, 2 ** 50, each));
 	});
 
 	it("finds a factor exactly if division finds one", async () => {
