@@ -223,7 +223,7 @@ if __name__ == "__main__":
 	test("an example leaves the draft alone, and the browser can undo what a button did", async () => {
 		await write(SOLUTION);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
-		expect(await countPassedRules()).toBe(8);
+		expect(await countPassedRules()).toBe(7);
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
 		expect(await editor().inputValue()).toBe(SOLUTION);

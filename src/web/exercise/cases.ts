@@ -190,7 +190,7 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 			const forgets = "It does not notice duplicates. Remember each message, and stop if you have seen it before.";
 			const ignoresMemory = "It remembers the message, but does not notice the duplicate. Check for exactly what you stored, and return.";
 			expect(sent.length === 0, should, isRemembered ? ignoresMemory : forgets);
-			expect(alive.includes(A), should, "It marks the sender as alive only after the check for duplicates. Do that first.");
+			expect(alive.includes(A), should, "It marks the sender as alive only after the check for duplicates. Mark it before that check.");
 		},
 		({ receive, expect }) => {
 			receive(prime());
@@ -258,8 +258,8 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 			const { sent, recipients } = bench.run("send_pings_to_everyone", `Its peers are ${namesOf(PEERS)}`);
 			const should = `send one PING each to ${namesOf(PEERS)}`;
 			bench.expect(sent.length > 0, should, {
-				js: 'Return [{ do: "send", to: state.peers, message }], with a message like your PONG.',
-				py: 'Call send_message_to for each peer in STATE["peers"], with a message like your PONG.',
+				js: 'Create a message "ping" with all six fields, and return [{ do: "send", to: state.peers, message: ping }].',
+				py: 'For each peer in STATE["peers"], call send_message_to(peer, {"msg_type": PING, "ttl": 0, "data": None}, False).',
 			});
 			bench.expect(recipients.toSorted((x, y) => x - y).join() === PEERS.join(), should, "Each peer needs exactly one.");
 			for (const message of sent) {

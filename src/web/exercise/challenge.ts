@@ -39,6 +39,7 @@ export interface Target {
 const MOST_NODES = 80;
 const BUDGET = 1_000;
 const TIGHT_BUDGET = 500;
+const TICKS_PER_PRIME = (CHALLENGE.nodes * CHALLENGE.roundMs) / CHALLENGE.tickMs;
 
 export const averageReach = ({ reached }: Score): number => Math.floor(reached.reduce((sum, count) => sum + count) / reached.length);
 export const reachesAll = (score: Score): boolean => averageReach(score) === CHALLENGE.nodes;
@@ -47,10 +48,12 @@ export const TARGETS: readonly Target[] = [
 	{
 		text: `Reach ${MOST_NODES} nodes, with at most ${formatInt(BUDGET)} messages per prime.`,
 		isMet: (score) => averageReach(score) >= MOST_NODES && score.messagesPerPrime <= BUDGET,
-		hint: ({ messagesPerPrime }) =>
-			messagesPerPrime > BUDGET
-				? "Most messages tell a node what it knows already. What if a node told only a few peers? The file has a function that picks some."
-				: "The prime dies out too early. Let each node tell a few more peers, and not always the same ones.",
+		hint: ({ messagesPerPrime, fanOut, busyTicks }) => {
+			if (messagesPerPrime <= BUDGET) return "The prime dies out too early. Let each node tell a few more peers, chosen at random.";
+			if (busyTicks > 0 && fanOut < CHALLENGE.peers / 2)
+				return `Each message in tick costs ${TICKS_PER_PRIME} per prime. Send at most one there, and tell fewer peers in respond.`;
+			return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
+		},
 	},
 	{
 		text: `Reach all ${CHALLENGE.nodes}, with at most ${formatInt(BUDGET)}.`,
@@ -58,13 +61,13 @@ export const TARGETS: readonly Target[] = [
 		hint: ({ busyTicks }) =>
 			busyTicks === 0
 				? `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and nobody tells them later. In tick, a node could tell one random peer its largest prime.`
-				: "A node that is behind must wait until somebody happens to pick it. What could respond do when a peer sends a smaller prime than yours?",
+				: "A node that is behind must wait until somebody happens to pick it. In respond, answer a smaller prime with your larger one.",
 	},
 	{
 		text: `Reach all ${CHALLENGE.nodes}, with at most ${TIGHT_BUDGET}.`,
 		isMet: (score) => reachesAll(score) && score.messagesPerPrime <= TIGHT_BUDGET,
 		hint: () =>
-			`Most ticks find nothing new. A prime is found at 0 s, ${CHALLENGE.roundMs / 1_000} s, ${(2 * CHALLENGE.roundMs) / 1_000} s and so on, so a node that notes when it learned its last one knows whether it is behind.`,
+			`Most ticks find nothing new. A prime is found at 0 s, ${CHALLENGE.roundMs / 1_000} s, ${(2 * CHALLENGE.roundMs) / 1_000} s and so on, so a node can tell that it is behind. Note when it learns one, and send in tick only while the next is overdue.`,
 	},
 ];
 

@@ -7,7 +7,7 @@ import type { Evidence } from "./check-rules.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
 import { BLANK, COMMENT, type Language, LANGUAGES, stepFor } from "./functions.ts";
 import type { CallInput, CallRecord, CodeError } from "./program.ts";
-import { ALL_RULES, HARD_RULES, RULES } from "./rules.ts";
+import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
 import { describeActions, describeInput, fieldsOf, listOf, nameOf } from "./words.ts";
 
@@ -140,6 +140,23 @@ function stepOfRule({ rule }: Evidence, { code, language }: Code) {
 	return stepFor(code, language, RULES.findIndex(({ id }) => id === rule) + 1);
 }
 
+/** How to begin with a rule, for code that does not have the lines of the starting version. */
+const FIRST_STEPS: { readonly [Id in RuleId]?: Readonly<Record<Language, string>> } = {
+	alive: { js: 'Return the action { do: "hear", peer: message.msg_forwarder }.', py: "Call update_last_heard_from(msg_forwarder)." },
+	pong: {
+		js: 'Return an action { do: "send", to, message }. The PONG has state.id as msg_forwarder and msg_originator.',
+		py: 'For a PING, call send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False).',
+	},
+	accept: {
+		js: 'For a larger prime, return an action { do: "believe", exponent, sender }.',
+		py: 'For a larger prime, set STATE["biggest_prime"] and STATE["biggest_prime_sender"].',
+	},
+	forward: {
+		js: 'Return an action { do: "send", to: state.peers, message }, with a copy of the message.',
+		py: 'Call send_message_to(peer, copy, True) for each peer in STATE["peers"]. The copy needs msg_type, ttl, data and msg_originator.',
+	},
+};
+
 function onRule(evidence: Evidence, source: Code): Feedback {
 	const { call, situation, should, cause } = evidence;
 	const { text, isOurs, routine } = ALL_RULES.find(({ id }) => id === evidence.rule)!;
@@ -155,7 +172,8 @@ function onRule(evidence: Evidence, source: Code): Feedback {
 			{ label: "It should", text: `${should}.` },
 		],
 		printed: call.printed,
-		advice: `${cause} ${closed.length > 0 ? uncommentHint(closed, source) : ""}`.trim(),
+		advice:
+			`${cause} ${closed.length > 0 ? uncommentHint(closed, source) : ""}`.trim() || (FIRST_STEPS[evidence.rule]?.[source.language] ?? ""),
 		hintLines: step?.lines ?? linesOfRoutine(routine, source),
 		offer: step === null ? undefined : { type: "step", code: step.code },
 	};

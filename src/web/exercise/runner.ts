@@ -29,8 +29,8 @@ interface Run {
 }
 
 const MAX_SILENCE_MS = 2_000;
-/** A run of outdated code is abandoned after this time. Not earlier, since Python must start again. */
-const MAX_OUTDATED_RUN_MS = 6_000;
+/** A run of outdated code is abandoned after this time. Python must then start again, which is slow. */
+const MAX_OUTDATED_RUN_MS: Readonly<Record<Language, number>> = { js: 3_000, py: 15_000 };
 
 type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
 
@@ -91,7 +91,7 @@ export class Runner {
 	#handleHeartbeat(run: Run, calls: number): void {
 		run.calls = calls;
 		run.startedAt ??= Date.now();
-		if (this.#waiting === null || Date.now() - run.startedAt < MAX_OUTDATED_RUN_MS) return;
+		if (this.#waiting === null || Date.now() - run.startedAt < MAX_OUTDATED_RUN_MS[run.attempt.language]) return;
 		this.#worker.terminate();
 		void this.#start(this.#waiting, null);
 	}

@@ -43,6 +43,12 @@ const whenOverdue: Solution = {
 test.each([
 	["flooding", flooding, 0, /only a few peers/],
 	["a random fan-out", fanOut(4), 1, /called gossip with a random fan-out[^]*In tick/],
+	[
+		"too much repair",
+		{ js: change(antiEntropy.js, ["state, 1", "state, 2"]), py: change(antiEntropy.py, ["peers(1)", "peers(2)"]) },
+		0,
+		/tick costs 600/,
+	],
 	["anti-entropy", antiEntropy, 2, /^Score: all 100[^]*called anti-entropy/],
 	["asking when a prime is overdue", whenOverdue, 3, /negative acknowledgement[^]*met all targets/],
 ] as const)("%s", async (_, solution, targetsMet, says) => {

@@ -5,7 +5,10 @@ import { BLANK, COMMENT, examplesOf, type Language, solutionOf, startOf, withRou
 import { headlineOf } from "../../../src/web/exercise/headline.ts";
 import { viewOfNode } from "../../../src/web/exercise/trace.ts";
 import type { Result } from "../../../src/web/exercise/evaluate.ts";
-import { change, LANGUAGES, tryCode } from "./try-code.ts";
+import { checkRules } from "../../../src/web/exercise/check-rules.ts";
+import { Program } from "../../../src/web/exercise/program.ts";
+import { STYLES } from "../../python/styles.ts";
+import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 
 type Change = readonly [from: string, to: string];
 type Mistake = readonly [name: string, says: RegExp, changes: Readonly<Partial<Record<Language, readonly Change[]>>>];
@@ -185,7 +188,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 			py: 'def respond(msg_type, *rest):\n    print("got", msg_type)\n',
 		}[language];
 		const { feedback, outcome } = await tryCode(code, language);
-		expect(feedback.printed).toEqual(["got PING"]);
+		expect(feedback).toMatchObject({ printed: ["got PING"], advice: expect.stringContaining("msg_forwarder") });
 		expect(viewOfNode((outcome as Result).trace, 0, 9_000).log).toContainEqual(expect.objectContaining({ text: "got PING" }));
 	});
 });
@@ -201,4 +204,11 @@ test.each([
 	],
 ] as const)("a function that %s is correct", async (_, changes) => {
 	expect((await tryCode(change(solutionOf("js"), ...changes), "js")).feedback.tone).toBe("done");
+});
+
+test("correct solutions in many styles of Python follow all rules", { tags: "long" }, async () => {
+	for (const [style, code] of Object.entries(STYLES)) {
+		const { evidence } = await checkRules(new Program(await load(code, "py"), NO_OBSERVER), "py", async () => {});
+		expect({ style, evidence }).toEqual({ style, evidence: null });
+	}
 });
