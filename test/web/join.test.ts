@@ -138,7 +138,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 
 	test.for([
 		["its node", "**/node-worker-*.js", 'Promise.reject(new Error("out of luck"))', "out of luck"],
-		["its tests", "**/worker-*.js", 'throw new Error("out of luck")', "out of luck"],
+		["its tests, whose kernel is damaged", "**/kernel.wasm", "", "(kernel|WebAssembly)"],
 		["a broken download", "**/node-worker-*.js", "import './missing.js'", "could not be loaded"],
 	] as const)("an error in the worker of %s is shown", async ([, script, addition, shown]) => {
 		const context = await browser.newContext(PHONE);

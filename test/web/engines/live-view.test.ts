@@ -21,7 +21,7 @@ for (const engine of ENGINES)
 			await tab.click(".link[role=button]");
 			await tab.waitFor(".score", /1\s*cut/);
 			await tab.click("a[href='#nodes']");
-			await tab.waitFor(".card h2", "Riesel");
+			await tab.waitFor(".card", "PONG");
 			await tab.click("a[href='#search']");
 			await tab.waitFor("#search-title");
 			expect(await tab.errors()).toEqual([]);

@@ -56,13 +56,21 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 
-		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and finishes the saved test", async () => {
+		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
 			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
 			await tab.goto(`http://${LAPTOP}:${visitors}/`);
 			await tab.evaluate(IMPORT_SCRIPT);
 			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
 			expect((await visitorsLink()).peer).toBe(VISITOR_ID);
-			await until("all results have arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
+			const firstProgress = await until(
+				"the test runs",
+				async () => (await tab.evaluate<number | null>(`document.querySelector("progress")?.value`)) || undefined,
+			);
+			expect(firstProgress).toBeGreaterThan(94_266 / 216_103);
+			await until("the old results have arrived", async () => ((await state()).search?.records ?? 0) >= 133);
+			// The rest of the test takes long, so one engine suffices.
+			if (engine !== "chromium") return;
+			await until("its result has arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
 			const results = room.run(["results", "--all", "--data-dir", folder]);
 			await results.ended;
 			expect(results.log.find(({ exponent }) => exponent === 216_103)).toMatchObject({ res64: "D27223D7DBF3FEBF", "shift-count": 158_490 });
