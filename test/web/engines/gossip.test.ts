@@ -19,7 +19,6 @@ for (const engine of ENGINES)
 			await tab.goto(pathToFileURL(file).href);
 			await tab.waitFor("h1", "Can you stop it?");
 			await tab.waitFor(".caption", /all 12 nodes in \d+ ms\. .*25 messages/);
-			await tab.screenshot(`/tmp/room-gossip-${engine}.png`);
 			for (const button of ["Replay", "Start over"]) expect(await tab.isOnFirstScreen("button", button)).toBe(true);
 			await tab.fill("select[aria-label=nodes]", "20");
 			await tab.waitFor(".caption", "all 20 nodes");

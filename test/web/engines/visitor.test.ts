@@ -43,7 +43,6 @@ for (const engine of ENGINES)
 			for (const button of ["Start a rumour", "Invite others"]) expect(await tab.isOnFirstScreen("button", button)).toBe(true);
 			await tab.click("button", "Start a rumour");
 			await tab.waitFor("h1", "You started a rumour");
-			await tab.screenshot(`/tmp/room-visitor-${engine}.png`);
 
 			await node.end("SIGTERM");
 			await tab.waitFor("h1", "The server is gone");
