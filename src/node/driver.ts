@@ -112,7 +112,9 @@ export class Driver {
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
 		if (output.type === "record") this.#enqueue({ type: "write", records: { primes: [output] }, isDurable: true });
 		else if (output.type === "store") this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
-		else if (output.type === "read-batches") this.#enqueue(output);
+		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is on it.
+		else if (output.type === "read-batches" && !this.#isFailing) this.#enqueue(output);
+		else if (output.type === "read-batches") this.#dependencies.storage?.["read-batches"](output);
 		else this.#handlers[output.type]?.(output);
 		this.#dependencies.observer.performed(output, now);
 	}
