@@ -11,6 +11,11 @@ const FACTORS = [
 ];
 
 describe("a list of factors in one record", () => {
+	it("ends at the largest exponent, because a stored exponent has only 32 bits", () => {
+		const large = 9_689 + 9 * 2 ** 32;
+		expect(resultsIn([11, "K", large, `0 1 ${(large - 11) / 2} 1`]).map(({ exponent }) => exponent)).toEqual([11]);
+	});
+
 	it("is read back unchanged, and marks the factors as imported", () => {
 		const record = packFactors(FACTORS)[0]!;
 		expect(isWireRecord(JSON.parse(JSON.stringify(record)))).toBe(true);

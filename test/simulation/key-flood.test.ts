@@ -30,7 +30,7 @@ describe("a flood of new keys", () => {
 		expect(trustedCounts, `seed ${seed}`).toEqual(old.map(() => HONEST - 2));
 		const records = (key: number) => [[400_009 + 2 * key, "X", "false"]] as const;
 		const victims = old.map(({ port }) => port);
-		// A node accepts about 2,000 keys on one link.
+		// A node remembers about 2,000 keys that one link announces at once.
 		const keys = 2_000;
 		const floods = Array.from(
 			{ length: (1.2 * MAX_JOURNALS) / keys },

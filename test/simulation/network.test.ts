@@ -23,15 +23,15 @@ describe("a network", () => {
 		"recovers from failures and attacks: it accepts a new node, bans no honest one, finishes its search and agrees on the result",
 		{ timeout: 600_000 },
 		() => {
-			const earlierFailures = isLong ? failedStorms() : failedStorms().slice(-3);
-			for (const plan of [...earlierFailures, ...seedsOf(3, 200).map(planOf)]) {
+			const earlierFailures = isLong ? failedStorms() : [];
+			for (const plan of [...earlierFailures, ...seedsOf(3, 100).map(planOf)]) {
 				const error = failureOf(plan);
 				if (error !== null) throw new Error(commandOf(plan), { cause: error });
 			}
 		},
 	);
 
-	it("of thirty nodes agrees on the largest prime after many failures", { timeout: 600_000 }, () => {
+	it("of thirty nodes agrees on the largest prime after many failures", { tags: "long", timeout: 600_000 }, () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
 			simulate({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();

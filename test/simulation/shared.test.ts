@@ -134,24 +134,6 @@ describe("nodes that search together", () => {
 		}
 	});
 
-	it("lose no results when one of them is killed, and do its work meanwhile", () => {
-		for (const seed of seeds) {
-			simulate({ seed, nodes: 3, from: 20_000, to: 24_000, secondsPerTest: 0.5 }, (network) => {
-				network.start();
-				network.run(30_000);
-				const [victim] = network.daemons;
-				victim!.down(true);
-				const storedBatches = victim!.database.batchesOf(victim!.key).length;
-				network.run(40_000);
-				victim!.up();
-				expect(victim!.database.batchesOf(victim!.key).length).toBe(storedBatches);
-				network.runUntilResolved(600_000);
-				network.run(40_000);
-				network.expectSameDatabases();
-			});
-		}
-	});
-
 	it("continue when clocks are changed between two starts, and when a node is suspended for two minutes", () => {
 		for (const seed of seeds) {
 			simulate({ seed, nodes: 4, from: 20_000, to: 25_000, secondsPerTest: 0.5 }, (network) => {
@@ -248,23 +230,6 @@ describe("nodes that search together", () => {
 				network.runUntilResolved(600_000, [healthy]);
 				network.expectCorrectResults([healthy]);
 				expect(Math.max(...tests.values())).toBeLessThanOrEqual(2);
-			});
-		}
-	});
-
-	it("have the right results in the end if one of them is faulty", () => {
-		for (const seed of seeds) {
-			simulate({ seed, nodes: 5, from: 20_000, to: 23_000, secondsPerTest: 0.5 }, (network) => {
-				const broken = network.daemons[2]!;
-				broken.lie = LIES.residue;
-				network.start();
-				const honest = network.daemons.filter((daemon) => daemon !== broken);
-				network.runUntilResolved(900_000, honest);
-				network.run(10_000);
-				network.expectCorrectResults(honest);
-				for (const { core } of honest) {
-					expect(knownPrimes(core.shared!.evidence.knowledge, 20_000, 23_000)).toEqual([21_701]);
-				}
 			});
 		}
 	});

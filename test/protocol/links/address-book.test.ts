@@ -122,6 +122,17 @@ describe("the address book", () => {
 		expect(book.nextDueAt).toBeLessThanOrEqual(3_602_000);
 	});
 
+	it("dials a configured address whatever peers say about it", () => {
+		const book = createBook();
+		const learned = { wasLinked: true, learnedFrom: "loopback" } as const;
+		book.tcp.addLearned(0, "elsewhere:7", { ...learned, id: 5_002 });
+		expect(book.takeDueAddresses(0, noneLinked)).toEqual(["elsewhere:7"]);
+		for (const address of ["a:5002", "b:5003"]) book.tcp.addConfigured(0, address);
+		book.tcp.addLearned(0, "a:5002", { ...learned, id: 5_002 });
+		book.tcp.addLearned(0, "b:5003", { ...learned, id: 9_000 });
+		expect(book.takeDueAddresses(1, (id) => id === 9_000)).toEqual(["a:5002", "b:5003"]);
+	});
+
 	it("dials one address of a node at a time", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
