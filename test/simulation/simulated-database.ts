@@ -63,6 +63,7 @@ export class SimulatedDatabase {
 	#unsynced: Records[] = [];
 	#answer: (input: Input) => void = () => {};
 	readonly #ownKey: () => string;
+	onWritten: (records: Records) => void = () => {};
 	isFull = false;
 	/** How often everything was lost. */
 	losses = 0;
@@ -98,6 +99,7 @@ export class SimulatedDatabase {
 			this.#syncIfDue();
 			store.write([{ ...records, durable: isDurable, batches: (records.batches ?? []).map(toRow) }]);
 			this.#syncAt = store.needsSync ? Math.min(this.#syncAt, this.#clock.now + SYNC_DELAY_MS) : Infinity;
+			this.onWritten(records);
 			if (store.needsSync) this.#unsynced.push(records);
 			else this.#unsynced = [];
 			done(null);

@@ -8,6 +8,7 @@
 import { strict as assert } from "node:assert";
 import type { Core } from "../../../src/node/core.ts";
 import type { CoreOptions } from "../../../src/node/create-core.ts";
+import type { Records } from "../../../src/node/driver.ts";
 import type { Input, Output } from "../../../src/node/events.ts";
 import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
@@ -81,6 +82,8 @@ export class Checker {
 	#core!: Core;
 	#hasHadLink = false;
 	#idleTimers = 0;
+	/** The changes of the search that are not in the database yet, oldest first. */
+	#unwritten: Records[] = [];
 	#wasSearching = false;
 	/** The exponents that it has decided to double-check, or to test because another key calls them primes. */
 	readonly queuedChecks = new Set<number>();
@@ -100,6 +103,7 @@ export class Checker {
 		this.daemon = daemon;
 		this.#facts = facts;
 		daemon.onSent = (message) => this.#onSent(message);
+		daemon.database.onWritten = (records) => this.#onWritten(records);
 		daemon.observe = (core, options) => {
 			this.#onStart(core, options);
 			const model = new ExerciseModel(options, core.node);
@@ -121,6 +125,7 @@ export class Checker {
 		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
 		this.#hasHadLink = false;
 		this.#core = core;
+		this.#unwritten = [];
 		this.#idleTimers = 0;
 		this.queuedChecks.clear();
 		if (core.shared !== null) this.#watchChecks(core.shared);
@@ -172,6 +177,7 @@ export class Checker {
 			else if (output.type === "cancel") this.#tests.delete(output.exponent);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output);
+			else if (output.type === "store") this.#unwritten.push(output.change);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
 		const { shared } = this.#core;
@@ -239,6 +245,12 @@ export class Checker {
 	}
 
 	// A restart changes nothing
+
+	#onWritten(records: Records): void {
+		// When a node stops, each remaining write gets only one attempt, so some may be skipped.
+		if (records.primes !== undefined || !this.daemon.isUp) return;
+		assert(this.#unwritten.shift() === records, "a write has overtaken an earlier one");
+	}
 
 	#onSent(message: AnyMessage): void {
 		const announced = this.#announced;

@@ -1,4 +1,4 @@
-// A peer that visits one node for a few seconds. Everything that it sends is well-formed and
+// A peer that visits one node, mostly for a few seconds. Everything that it sends is well-formed and
 // signed, but extreme: exponents at the edges, false and useless results, chains of keys.
 import { type Batch, batchText } from "../../../src/search/batch.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
@@ -50,6 +50,7 @@ export class OddPeer implements Host {
 		else for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
 		connections.attach(this);
 		connections.dial(this, visit.victim);
+		if (random.happens(0.3)) return;
 		clock.after(random.between(2_000, 9_000), () => {
 			this.isUp = false;
 			connections.drop(this, true);
@@ -66,6 +67,7 @@ export class OddPeer implements Host {
 	}
 
 	received(link: number, received: Received): void {
+		if (received.kind === "message" && received.message.msg_type === "PING") this.#send(link, "PONG", null);
 		if (received.kind !== "message" || received.message.msg_type !== "WANT") return;
 		const batches = received.message.data.flatMap(([key]) => this.batches.get(key) ?? []);
 		if (batches.length > 0) this.#send(link, "RESULT", batches);
