@@ -348,7 +348,9 @@ export class SimulatedDaemon implements Host {
 					const { incarnation } = this;
 					clock.after(forMs, () => this.incarnation === incarnation && this.#runInPhase("timer", call));
 				},
-				setTimer: (time, wake) => this.#timer.set(time - this.#errorMs, () => this.#runInPhase("timer", wake)),
+				// With a clock error, rounding could wake the node just too early, again and again.
+				setTimer: (time, wake) =>
+					this.#timer.set(time - this.#errorMs + (this.#errorMs === 0 ? 0 : 1e-3), () => this.#runInPhase("timer", wake)),
 			},
 			connections: {
 				send: ({ to, message }) => {

@@ -44,8 +44,8 @@ export class Facts {
 	}
 }
 
-/** Ten times what the largest worlds need. */
-const MAX_STEPS = 500_000;
+/** Several times what the largest worlds need. */
+const MAX_STEPS = 150_000;
 /** A search wakes up between once and four times a second. */
 const MAX_IDLE_TIMERS = 60;
 const MIN_BEGUN_MS = 5_000;
@@ -299,8 +299,10 @@ export class Checker {
 			const journals = numbers.map((number) => shared.journals.table.get(number));
 			return journals.map(({ key }) => key).sort();
 		};
+		// Its own journal may grow at the start, by a reservation.
 		const journals = shared.journals.table
 			.all()
+			.filter(({ number }) => number !== OWN)
 			.map(({ key, seq }) => `${key} ${seq}`)
 			.sort();
 		const forks = [...shared.journals.forks.keys()].sort();

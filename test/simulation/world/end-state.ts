@@ -1,4 +1,5 @@
 // What must be true in the end, once all faults have stopped: the liveness half of the checker.
+import { isSigned } from "../../../src/protocol/messages/kinds.ts";
 import { isKnownMersenne } from "../../../src/search/exponents.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { type Checker, type Facts, isMisled } from "./checker.ts";
@@ -58,7 +59,9 @@ export function disagreement(one: Checker, other: Checker, isConfigured: boolean
 	if (isSettled && own.exponent < theirs.exponent) return `it lacks the prime ${theirs.exponent} of its peer`;
 	// Nodes with keys also weigh signatures and leases, of which they may know different ones.
 	const isCreditDisputed = own.exponent === theirs.exponent && own.exponent > 2 && own.finder !== theirs.finder;
-	if (isSettled && isCreditDisputed && a.shared === null && b.shared === null) return `it credits another node with ${own.exponent}`;
+	const hasSignature = [own.message, theirs.message].some((message) => message !== null && isSigned(message));
+	if (isSettled && isCreditDisputed && !hasSignature && a.shared === null && b.shared === null)
+		return `it credits another node with ${own.exponent}`;
 	if (a.shared === null || b.shared === null) return null;
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
 	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) return "it leaves its peer out of the search";
