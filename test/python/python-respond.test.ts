@@ -56,6 +56,14 @@ it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
 	expect(actionsFor(load(STYLES[style]!))).toEqual(actionsFor(sample));
 });
 
+it("a solution whose memory is full still detects duplicates", () => {
+	const respond = load(STYLES["a deque of its own"]!);
+	const state = newState();
+	const answers = (msg_id: number): boolean => respond(state, { ...ping, msg_id }).some((action) => action.do === "send");
+	for (let msg_id = 0; msg_id < 150; msg_id++) expect(answers(msg_id)).toBe(true);
+	expect(answers(149)).toBe(false);
+});
+
 const mistakes: readonly [what: string, source: string, reason: string, line: number][] = [
 	["a missing key", solution({ first: 'STATE["neighbours"]' }), "KeyError: 'neighbours'", 3],
 	["a misspelt name", solution({ first: "msg_typ" }), "NameError: name 'msg_typ' is not defined. Did you mean: 'msg_type'?", 3],

@@ -17,11 +17,10 @@ import types
 from . import libraries, runtime
 
 MESSAGE_TYPES = ("PING", "PONG", "PRIME")
-CONTAINERS = (set, dict, list, collections.deque)
+CONTAINERS = {set, dict, list, collections.deque, collections.OrderedDict, collections.defaultdict}
 # These bound the memory of a node that runs for months.
 MAX_RECEIVED_MESSAGES = 20_000
 MAX_LOGS = 1000
-MAX_ORIGINATORS = 2000
 # The original refuses lower ports, but a node may have any id.
 LOWEST_PORT = 1024
 
@@ -33,8 +32,8 @@ class Node:
         self.timers = []
         # For each peer, the real node's timestamp that the entry in STATE stands for.
         self.last_heard = {}
-        # For each originator, the highest msg_id so far.
-        self.highest_ids = {}
+        # The (originator, msg_id) pairs that the real node was asked to remember.
+        self.remembered = set()
         provided = provided_globals(port, module)
         self.globals.update(provided, __file__=program.file)
         sys.argv[:] = [program.file, str(max(port, LOWEST_PORT))]
@@ -103,41 +102,44 @@ class Node:
     def respond(self, state, message):
         """Returns whether the function has stored something, which counts as remembering the message."""
         msg_id, originator = message["msg_id"], message["msg_originator"]
-        if not state["hasSeen"]:
-            self.forget_if_reused(originator, msg_id)
-        received, lent = self.globals["RECEIVED_MESSAGES"], set()
-        if isinstance(received, set):
-            if len(received) > MAX_RECEIVED_MESSAGES:
-                received.clear()
+        arguments = (message["msg_type"], msg_id, message["msg_forwarder"], originator, message["ttl"], message["data"])
+        received = self.globals["RECEIVED_MESSAGES"]
+        if not isinstance(received, set):
+            received = set()
+        if state["hasSeen"]:
             # The real node also knows its own messages, and those from before the file was saved.
             # Solutions identify a message by either order of this pair.
-            if state["hasSeen"]:
-                lent = {(msg_id, originator), (originator, msg_id)} - received
-                received |= lent
-        size_before = sum(map(len, self.containers()))
-        try:
-            self.call("respond", state["now"], message["msg_type"], msg_id, message["msg_forwarder"], originator, message["ttl"], message["data"])
-            return not state["hasSeen"] and sum(map(len, self.containers())) > size_before
-        finally:
-            if lent:
+            lent = {(msg_id, originator), (originator, msg_id)} - received
+            received |= lent
+            try:
+                self.call("respond", state["now"], *arguments)
+            finally:
                 received -= lent
+            return False
+        if len(self.remembered) > MAX_RECEIVED_MESSAGES:
+            self.remembered.clear()
+            received.clear()
+        if (originator, msg_id) in self.remembered:
+            self.forget(originator, msg_id)
+        size_before = sum(map(len, self.containers()))
+        self.call("respond", state["now"], *arguments)
+        if sum(map(len, self.containers())) <= size_before:
+            return False
+        self.remembered.add((originator, msg_id))
+        return True
 
     def containers(self):
         """Where a solution may keep the messages that it has seen."""
-        others = (self.state, self.state["peers"], self.globals["LOGS"], self.globals["__builtins__"])
-        found = [value for value in (*self.globals.values(), *self.state.values()) if isinstance(value, CONTAINERS)]
-        return [value for value in found if id(value) not in map(id, others)]
+        state = self.state
+        others = {id(state), id(state["peers"]), id(self.globals["LOGS"]), id(self.globals["__builtins__"])}
+        return [value for value in (*self.globals.values(), *state.values()) if type(value) in CONTAINERS and id(value) not in others]
 
-    def forget_if_reused(self, originator, msg_id):
+    def forget(self, originator, msg_id):
         """Only the real node knows that a peer has restarted, and uses its msg_ids again."""
-        if msg_id <= self.highest_ids.get(originator, -1):
-            for container in self.containers():
-                for key in [key for key in container if is_key_of(key, originator, msg_id)]:
-                    container.pop(key) if isinstance(container, dict) else container.remove(key)
-            return
-        if len(self.highest_ids) >= MAX_ORIGINATORS:
-            self.highest_ids.clear()
-        self.highest_ids[originator] = msg_id
+        self.remembered.remove((originator, msg_id))
+        for container in self.containers():
+            for key in [key for key in container if is_key_of(key, originator, msg_id)]:
+                container.pop(key) if isinstance(container, dict) else container.remove(key)
 
 
 def is_key_of(key, originator, msg_id):
