@@ -1,6 +1,7 @@
 // The options of the commands run and cluster. For each option, a table gives the help text, any default (`fallback`) and the parser (`read`); the types
 // NodeConfig and ClusterConfig are derived from these tables. checkNode() and checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
+import { checkCores, CORES_OPTION } from "./cores.ts";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
 import { KERNEL_CHOICES } from "../engine/limits.ts";
@@ -26,7 +27,8 @@ export const MAX_CLUSTER_NODES = 64;
 /** With --searchers, the nodes that do not search start at least this far above --base-port. Any gap is for users' own nodes. */
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */
-const COMMON_OPTIONS = "nodes base-port port peers host advertise join name workers from to exit-when-done http data-dir log-level config";
+const COMMON_OPTIONS =
+	"nodes base-port port peers host advertise join name cores workers from to exit-when-done http data-dir log-level config";
 
 const logFormat = { help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`, read: parse.oneOf(LOG_FORMATS) };
 const visitors = { help: "port of a page that lets browsers on your network join as nodes; default: off", read: parse.port };
@@ -123,6 +125,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	visitors,
 	"public-url": publicUrl,
 	"log-format": logFormat,
+	cores: CORES_OPTION,
 	...SHARED_OPTIONS,
 });
 
@@ -150,6 +153,7 @@ export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 
 /** Throws UsageError for options that contradict each other, or with which the node could never work. */
 export function checkNode(config: NodeConfig): void {
+	checkCores(config);
 	checkSharedOptions(config);
 	if (config.join !== null && config.id !== null)
 		throw new UsageError("--id cannot be given with --join, where a node's id comes from its key");

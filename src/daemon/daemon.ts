@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
+import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -37,16 +38,17 @@ type Dependencies = Omit<DaemonLog, "end"> & { readonly respond?: Respond | unde
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
 /** Resolves once the node listens and has loaded its stored results. Rejects if it cannot listen, or cannot use its data folder. */
-export async function startDaemon(config: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
+export async function startDaemon(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
 	const { log, respond } = dependencies;
-	const dht = config.join === null ? null : await loadDht();
-	const folder = nodeFolder(config);
+	const dht = given.join === null ? null : await loadDht();
+	const folder = nodeFolder(given);
 	const onLog = (line: string): void => log.warn({ engine: line }, LOG_LINES.engine.text);
 	const onReport = (line: string): void => log.warn({ ledger: line }, LOG_LINES.ledger.text);
 	// A node with --throttle shares its machine with other work, so it saves the memory of a database thread.
-	const database = await openNodeDatabase({ folder, onReport, hasThread: config.throttle === 100 });
+	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
 	try {
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
+		const config = await withCores(given, folder, log);
 		const { workers, threads, nice, throttle, kernel, memory } = config;
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
@@ -59,6 +61,16 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 		await database.close();
 		throw error;
 	}
+}
+
+/** Returns the config with the workers and threads that --cores stands for. */
+async function withCores(config: NodeConfig, dataDir: string, log: DaemonLog["log"]): Promise<NodeConfig> {
+	const { cores, from, kernel } = config;
+	if (cores === null) return config;
+	const onMeasure = (): void => log.info({}, LOG_LINES["measuring-cores"].text);
+	const choice = await divideCores({ cores, exponent: from, kernel, dataDir, onMeasure });
+	log.info(choice, LOG_LINES["cores-divided"].text);
+	return { ...config, workers: choice.workers, threads: choice.threads };
 }
 
 async function startNode(config: NodeConfig, dependencies: Dependencies, resources: Resources) {

@@ -120,3 +120,11 @@ test("completion prints a shell script that completes the options of a command",
 	expect((await options.ended).code).toBe(0);
 	expect(options.stdout.split("\n")).toContain("--peers");
 });
+
+test("--cores chooses the workers of a node, and logs its choice", async () => {
+	const place = ["--port", String(await freePorts()), "--http", "0", "--data-dir", bed.folder()];
+	const node = await bed.run([...place, "--cores", "2", "--to", "200"]).listening();
+	expect(await node.logged("cores divided")).toMatchObject({ workers: 2, threads: 1 });
+	expect((await node.state()).search.workers).toBe(2);
+	await node.end("SIGTERM");
+});

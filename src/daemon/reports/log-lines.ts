@@ -54,6 +54,8 @@ export const LOG_LINES = {
 	// The node's state changed
 	...withLevel("info", {
 		listening: { tone: "news", sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]' },
+		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
+		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
 		"rumour-started": { sentence: "started a test broadcast" },
 		searching: {
 			sentence:
