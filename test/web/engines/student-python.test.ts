@@ -30,19 +30,15 @@ for (const engine of ENGINES)
 			await tab.click("button", "Python");
 			await tab.fill("textarea", solution({ top: SERVER, bottom: ROUTINE }));
 
-			// The exercise and the node each start an interpreter, one after the other.
-			await until(
-				"her code has been tried",
-				async () => (await get<ClusterState>("cluster")).lesson!.students[0]!.rules.every(Boolean),
-				200_000,
-			);
 			const ttlsOfPongs = new Set<number>();
-			await until("her node has sent PONGs from both functions", async () => {
+			const hasSentBoth = async (): Promise<boolean> => {
 				const { id } = (await get<ClusterState>("cluster")).lesson!.students[0]!;
 				for (const { msg_type, msg_originator, ttl } of await get<Message[]>(`${id}/message_log`))
 					if (msg_type === "PONG" && msg_originator === id) ttlsOfPongs.add(ttl);
 				return ttlsOfPongs.has(0) && ttlsOfPongs.has(3);
-			});
+			};
+			// The exercise and the node each start an interpreter, one after the other.
+			await until("her node has sent PONGs from both functions", hasSentBoth, 200_000);
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
