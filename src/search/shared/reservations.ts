@@ -14,7 +14,7 @@ import type { Evidence } from "./evidence.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {
-	readonly evidence: Pick<Evidence, "isResolved" | "knowledge" | "trust">;
+	readonly evidence: Pick<Evidence, "knowledge" | "trust">;
 }
 
 export interface Reservation {
@@ -76,11 +76,11 @@ export class Reservations {
 		dropOldest(this.#firstReservedAt, MAX_REMEMBERED_EXPONENTS);
 	}
 
-	/** Whether the exponent is in this node's range and needs a test, and the key has no result for it. */
+	/** Whether the exponent is in this node's range and is not resolved, and the key has no result for it. */
 	isReservable(key: number, exponent: number): boolean {
 		const { evidence, options } = this.#dependencies;
 		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
-		if (evidence.trust.isRejected(key) || evidence.isResolved(exponent)) return false;
+		if (evidence.trust.isRejected(key) || evidence.knowledge.states.hasResult(exponent)) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
 	}
 
@@ -128,7 +128,7 @@ export class Reservations {
 			for (const reservation of reservations.values())
 				if (this.#hasEnded(now, reservation)) this.#delete(reservation.key, reservation.exponent);
 		for (const exponent of this.#firstReservedAt.keys())
-			if (this.#dependencies.evidence.isResolved(exponent)) this.#firstReservedAt.delete(exponent);
+			if (this.#dependencies.evidence.knowledge.states.hasResult(exponent)) this.#firstReservedAt.delete(exponent);
 	}
 
 	forget(key: number): void {
