@@ -17,10 +17,14 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 	// A prime, so that no factor ends the test, whose test outlasts this one.
 	const exponent = 756_839;
 	const start = (from: number, to: number) =>
-		bed.node(["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to, "--kind", "ll", ...STEADY_SEARCH].map(String));
+		bed.node(
+			["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to, "--kind", "ll", ...STEADY_SEARCH].map(String),
+		);
 	const save = join(folder, `node-${port}`, "tests", `M${exponent}-ll.save`);
 	const first = await start(exponent, exponent);
-	await until("the test has begun", async () => (await first.state()).search.testing.some(({ stage, iteration }) => stage === "LL" && iteration > 0));
+	await until("the test has begun", async () =>
+		(await first.state()).search.testing.some(({ stage, iteration }) => stage === "LL" && iteration > 0),
+	);
 	await first.end("SIGTERM");
 	expect(existsSync(save)).toBe(true);
 	for (const name of ["ledger.sqlite", "identity.pem"]) rmSync(join(folder, `node-${port}`, name));

@@ -28,10 +28,14 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 	/** When the test was first started in this process; minus infinity if it was begun earlier. */
 	readonly startedAt: number;
 	isRunning: boolean;
+	/** Set after a failure of the engine. */
+	retryAt?: number;
 };
 
 /** A test that is not long is remembered once it has run for this time. Shorter ones would only keep the disk busy. */
 const REMEMBER_AFTER_MS = 3_000;
+/** If the engine fails in a test with much work in it, the test is tried again when a worker is free, but not before this time. */
+const RETRY_AFTER_MS = 3_600_000;
 /** Less work counts as none. So a node that chose an exponent before it had met its peers leaves it to whoever reserved it earlier. */
 const MIN_COUNTED_WORK_SECONDS = 30;
 /** A reservation is repeated when the progress has doubled or grown by `step`, within these intervals. Prime95 too reports at least weekly. */
@@ -116,10 +120,14 @@ export class BegunTests {
 		this.lostShare = 0;
 	}
 
-	/** Nothing else would bring the node back to a check or a second run, so it is tried again. */
-	onCheckFailed(exponent: number): void {
+	/** A check or a second run is tried again, since nothing else would bring the node back to it. So is a test with much work in it. */
+	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
-		if (entry !== undefined) entry.isRunning = false;
+		if (entry === undefined) return;
+		entry.isRunning = false;
+		if (entry.reason !== "own-block") return;
+		if (this.#countedShare(entry) > 0) entry.retryAt = now + RETRY_AFTER_MS;
+		else this.#entries.delete(exponent);
 	}
 
 	/** Call this before all running tests are cancelled. Checks and tests that are worth it continue later. */
@@ -173,8 +181,9 @@ export class BegunTests {
 	}
 
 	/** A test outside the range waits until a later start has it in its range again. */
-	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
+	#mayContinue(now: number, { exponent, reason, isLeft = false, retryAt = now }: Entry): boolean {
 		const { evidence, options, reservations } = this.#dependencies;
+		if (now < retryAt) return false;
 		if (reason !== "own-block") return true;
 		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
 		return !isLeft || (reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent));

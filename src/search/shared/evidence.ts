@@ -9,7 +9,7 @@ import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
@@ -44,6 +44,8 @@ export class Evidence {
 	readonly postponed: Postponed;
 	readonly checks: Checks;
 	readonly disputes: Disputes;
+	/** An exponent for which the stored journal of this node has a wrong residue. Earlier releases kept their key after such a mistake. */
+	restoredMistake: number | null = null;
 	readonly #dependencies: Dependencies;
 	/** The private methods add to this, and the public method that called them returns it with #takeConsequences(). */
 	#consequences = new Consequences();
@@ -163,14 +165,18 @@ export class Evidence {
 
 	/** Returns false if this node has obtained the same result before. */
 	#addOwnResult(now: number, record: ResultRecord): boolean {
-		const isContradicted = ({ key, kind, res64 }: KnownRecord): boolean =>
-			key === OWN && record.kind !== "factor" && kind === record.kind && res64 !== record.res64;
-		if (this.knowledge.records(record.exponent).some(isContradicted)) this.#consequences.ownMistake = record.exponent;
 		const effect = this.knowledge.add(OWN, record);
+		if (record.kind !== "factor" && this.#contradictsItself(record.exponent)) this.#consequences.ownMistake = record.exponent;
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
 		this.#consequences.newResults++;
 		return true;
+	}
+
+	/** Whether this node has two different residues of one kind for the exponent. */
+	#contradictsItself(exponent: number): boolean {
+		const own = this.knowledge.table.of(exponent).filter(({ key, kind }) => key === OWN && kind !== FACTOR);
+		return own.some((a) => own.some((b) => a.kind === b.kind && (a.high !== b.high || a.low !== b.low)));
 	}
 
 	/** The key may be this node's own, when it fetches its journal back after losing its database. */
@@ -330,6 +336,7 @@ export class Evidence {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
 			const kind = rows[row + 2];
+			if (key === OWN && kind !== FACTOR && this.#contradictsItself(exponent)) this.restoredMistake = exponent;
 			if (key === NOBODY || kind === FACTOR || !this.trust.isUntrusted(key) || !this.#needsResidue(exponent)) continue;
 			this.#postponeIfUntrusted(now, key, exponent);
 			this.checks.sample(now, key, exponent);

@@ -196,8 +196,8 @@ export class SharedSearch {
 				return this.#onTested(now, input.exponent, input.outcome);
 			case "test-failed":
 				this.#feedSmallSearch(input);
+				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
 				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
-				else scheduler.begun.onCheckFailed(input.exponent);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
@@ -325,6 +325,7 @@ export class SharedSearch {
 		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
 		if (lease !== null && options.workers > 0) scheduler.restore(now, lease);
 		scheduler.begun.update(now);
+		if (this.evidence.restoredMistake !== null) this.#onMistake(now, this.evidence.restoredMistake);
 	}
 
 	// Tests
@@ -382,7 +383,7 @@ export class SharedSearch {
 		this.scheduler.begun.suspend(now);
 		this.tests.cancelAll();
 		this.scheduler.own.clear();
-		if (this.#isLoaded) this.#agenda.store(now, { isUrgent: true });
+		if (this.#isLoaded || this.mistakes.isFound) this.#agenda.store(now, { isUrgent: true });
 	}
 
 	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
@@ -418,9 +419,8 @@ export class SharedSearch {
 	#onSecondRun(now: number, exponent: number, outcome: TestOutcome): void {
 		const result = { ...outcome, exponent };
 		if (claimsPrime(result)) return this.#emit(event("second-run-agrees", { exponent }));
-		const consequences = this.evidence.onTested(now, result, "prime");
-		consequences.ownMistake = exponent;
-		this.#apply(now, consequences);
+		this.#apply(now, this.evidence.onTested(now, result, "prime"));
+		this.#onMistake(now, exponent);
 	}
 
 	/** The protocol has tested a prime that a peer announced. If it can, the search uses that result like one of its own checks of a claimed prime. */
@@ -449,15 +449,18 @@ export class SharedSearch {
 			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
 		}
-		if (ownMistake !== null && !this.mistakes.isFound) {
-			this.mistakes.onFound(now, ownMistake);
-			return this.#stopTests(now);
-		}
+		if (ownMistake !== null) return this.#onMistake(now, ownMistake);
 		for (const { exponent, isFound } of primes) {
 			const statement = finders.onPrimeProved(exponent, isFound);
 			if (statement !== null) journals.writer.add(now, statement);
 			this.#emit({ type: isFound ? "found" : "confirmed", exponent });
 		}
+	}
+
+	#onMistake(now: number, exponent: number): void {
+		if (this.mistakes.isFound) return;
+		this.mistakes.onFound(now, exponent);
+		this.#stopTests(now);
 	}
 
 	#onJournalsOutput(output: JournalsOutput): void {
@@ -481,6 +484,8 @@ export class SharedSearch {
 			if (this.#isLoaded && options.workers > 0) proofs.onNotice(now, notice);
 		}
 		if (this.#isLoaded && notices.length > 0) scheduler.begun.update(now);
+		// The batch is stored now, and a restart would not draw the checks from it again.
+		if (this.#isLoaded) this.#agenda.store(now, { isUrgent: false });
 		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
 	}
 

@@ -76,6 +76,16 @@ describe("a begun test", () => {
 		expect([begun.length, runningOn(machine)]).toEqual([3, begun]);
 	});
 
+	it("continues when a worker is free again, if the engine has failed in it", () => {
+		const world = new Volunteers(1);
+		const machine = start(world, { ...WIDE, testMs: DAY_MS });
+		world.run(HOUR_MS);
+		const begun = runningOn(machine);
+		machine.fail(begun[0]!);
+		world.run(DAY_MS + HOUR_MS);
+		expect([machine.tested.length, runningOn(machine)]).toEqual([1, begun]);
+	});
+
 	it("continues if it is a double check, and so does one that is still waiting", () => {
 		const world = new Volunteers(1);
 		const options = { ...WIDE, power: 0, doubleCheck: 1 };
@@ -224,6 +234,16 @@ describe("a node that has computed a wrong residue", () => {
 		const { evidence, journals } = other.search;
 		const published = evidence.knowledge.records(ONLY).filter(({ key }) => key === journals.table.find(faulty.key)?.number);
 		expect(published.map(({ res64 }) => res64)).toEqual([prpResidueOf(ONLY)]);
+	});
+
+	it("also learns of it from the journal that an earlier release has written", () => {
+		const world = new Volunteers(1);
+		const faulty = start(world, WIDE);
+		for (const res64 of ["A".repeat(16), prpResidueOf(ONLY)]) faulty.search.journals.writer.add(0, [ONLY, "R", res64, 1]);
+		restart(world, faulty, 1_000);
+		expect([faulty.search.needsNewKey, runningOn(faulty)]).toEqual([true, []]);
+		restart(world, faulty, 1_000);
+		expect([faulty.search.needsNewKey, runningOn(faulty).length]).toEqual([false, 1]);
 	});
 
 	it("stops searching after the third time", () => {

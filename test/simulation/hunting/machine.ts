@@ -131,6 +131,12 @@ export class Machine {
 		this.#switchOff(true);
 	}
 
+	/** The engine fails in this test. */
+	fail(exponent: number): void {
+		this.#interrupt(exponent);
+		this.feed({ type: "test-failed", exponent });
+	}
+
 	/** Links it with all machines that are on and online. */
 	connect(): void {
 		const { clock, machines } = this.#world;
