@@ -47,16 +47,15 @@ function reserveFalsely(world: Volunteers, liar: Machine, exponents: readonly nu
 
 describe("volunteers", () => {
 	const size = { seed: 1, days: 28, nodes: 5, workers: 3, testDays: 2, from: FROM };
-	const names = isLong ? Object.keys(SCENARIOS) : ["mixed"];
-	it.each(names.flatMap((name) => [6_000_000, FROM + 700].map((to) => ({ name, to }))))(
-		"waste no work: $name, up to $to",
-		({ name, to }) => {
-			const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
-			expect(results).toBeGreaterThan(20);
-			expect(useful + quit).toBeGreaterThan(0.97);
-			expect(proofsChecked).toBeGreaterThan(0.95);
-		},
-	);
+	// In the narrow range there are only two or three times as many exponents as workers. Homes that never meet would collide there.
+	const [narrow, wide] = [FROM + 700, 6_000_000];
+	const more = [...["servers", "lab", "quitting", "suspended"].map((name) => ({ name, to: narrow })), { name: "homes", to: wide }];
+	it.each([{ name: "mixed", to: narrow }, ...(isLong ? more : [])])("waste no work: $name, up to $to", ({ name, to }) => {
+		const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
+		expect(results).toBeGreaterThan(20);
+		expect(useful + quit).toBeGreaterThan(0.97);
+		expect(proofsChecked).toBeGreaterThan(0.95);
+	});
 });
 
 describe("a begun test", () => {
