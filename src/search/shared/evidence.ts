@@ -5,11 +5,12 @@
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
 // - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected, and its results no longer count.
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are identified by small numbers; this node's is OWN.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
@@ -21,6 +22,8 @@ import type { CheckReason } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
 type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs">;
+
+const MAX_REPEATED_TESTS = 4_096;
 
 export class Consequences {
 	/** Exponents that need no test any more. */
@@ -46,6 +49,8 @@ export class Evidence {
 	readonly disputes: Disputes;
 	/** An exponent for which the stored journal of this node has a wrong residue. Earlier releases kept their key after such a mistake. */
 	restoredMistake: number | null = null;
+	/** The exponents for which this node has computed the same result twice. */
+	readonly #repeatedTests = new Set<number>();
 	readonly #dependencies: Dependencies;
 	/** The private methods add to this, and the public method that called them returns it with #takeConsequences(). */
 	#consequences = new Consequences();
@@ -126,8 +131,11 @@ export class Evidence {
 		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node that came to the exponent in its own search.
 		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
-		if (isRepeated) this.#rejectContradictingKeys(exponent, result.kind);
-		else {
+		if (isRepeated) {
+			this.#repeatedTests.add(exponent);
+			dropOldest(this.#repeatedTests, MAX_REPEATED_TESTS);
+			this.#rejectContradictingKeys(exponent, result.kind);
+		} else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
@@ -208,7 +216,9 @@ export class Evidence {
 		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
 		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
 		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		const disputeKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, effect);
+		const causedKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, effect);
+		// Otherwise each new key could make this node repeat the test once more.
+		const disputeKind = causedKind === "untrusted" && this.#repeatedTests.has(exponent) ? null : causedKind;
 		// Other results, such as a repeated one, must not end a dispute: a liar could use them to cancel the check.
 		const isDecisive = key === OWN || effect.wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
 		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
