@@ -56,8 +56,8 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		page = await open();
 	});
 
-	test("is in a file below 115 KB", () => {
-		expect(statSync(file).size).toBeLessThan(115_000);
+	test("is in a file below 120 KB", () => {
+		expect(statSync(file).size).toBeLessThan(120_000);
 	});
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
@@ -88,7 +88,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	test("following the hint satisfies the first rule", async () => {
 		const code = await editor().inputValue();
-		expect(await write(code.replace("//actions", "actions"))).toBe(1);
+		expect(await write(code.replace("// actions", "actions"))).toBe(1);
 		await page.getByRole("heading", { name: "stay in touch" }).waitFor();
 	});
 

@@ -16,6 +16,7 @@ import { headlineOf } from "./headline.ts";
 import { Panel } from "./panel.tsx";
 import { Player } from "./player.tsx";
 import { Reference } from "./reference.tsx";
+import { meetsOriginal } from "./rules.ts";
 import type { Attempt } from "./runner.ts";
 import { useRun } from "./use-run.ts";
 import "./exercise.css";
@@ -70,7 +71,7 @@ export function Exercise(props: ExerciseProps) {
 	const isWithheld = isClass && (feedback.offer?.type === "step" || feedback.offer?.type === "challenge");
 	const [title, caption] = headlineOf(outcome, task);
 	const statuses = outcome?.type === "result" ? outcome.statuses : null;
-	const isSolved = statuses !== null && statuses["not-back"] !== "waits" && feedback.tone !== "error";
+	const isSolved = statuses !== null && meetsOriginal(statuses) && feedback.tone !== "error";
 	const hasTrace = outcome !== null && "trace" in outcome;
 	return (
 		<main class={classes("exercise", (isBusy || !hasTrace) && "outdated")} aria-busy={isBusy}>

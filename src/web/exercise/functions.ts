@@ -4,12 +4,12 @@
 // All are derived from one template per language. Lines without a leading digit never change. Lines
 // with a digit are versions of one passage:
 //
-//   0  //send(___)         in the starting version
+//   0  // send(___)        in the starting version
 //   5  send(peers)         replaces it in the step for rule 5 (counted from 1, see rules.ts)
 //   9  send(otherPeers)    replaces that in the step for rule 9; the last version is the solution's
 //
-// Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them. No space follows the
-// comment mark of a gap, so that removing the mark leaves Python's indentation right.
+// Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them. In Python no space
+// follows the # of a gap, so that removing it leaves the indentation right.
 import { CHALLENGE_START, ROUTINES } from "./later-functions.ts";
 
 export type Language = "js" | "py";
@@ -26,20 +26,20 @@ export default function respond(state, message) {
 	const actions = [];
 
 	// The sender of this copy is alive. Record that, or it will be evicted:
-0	//actions.push({ do: "hear", peer: message.msg_forwarder });
+0	// actions.push({ do: "hear", peer: message.msg_forwarder });
 1	actions.push({ do: "hear", peer: message.msg_forwarder });
 
 	// Stop if the message is a duplicate. Otherwise remember it:
-0	//if (state.hasSeen(message)) return actions;
-0	//actions.push({ do: "remember" });
+0	// if (state.hasSeen(message)) return actions;
+0	// actions.push({ do: "remember" });
 8	if (state.hasSeen(message)) return actions;
 8	actions.push({ do: "remember" });
 
 	if (message.msg_type === "PING") {
 		// Answer the node that asked, in your own name:
-0		//const you = { msg_forwarder: state.id, msg_originator: ___ };
-0		//const pong = { ...message, msg_type: "PONG", ...you };
-0		//actions.push({ do: "send", to: [___], message: pong });
+0		// const you = { msg_forwarder: state.id, msg_originator: ___ };
+0		// const pong = { ...message, msg_type: "PONG", ...you };
+0		// actions.push({ do: "send", to: [___], message: pong });
 2		const you = { msg_forwarder: state.id, msg_originator: state.id };
 2		const pong = { ...message, msg_type: "PONG", ...you };
 2		actions.push({ do: "send", to: [message.msg_forwarder], message: pong });
@@ -47,21 +47,21 @@ export default function respond(state, message) {
 
 	if (message.msg_type === "PRIME") {
 		// Accept it if it is larger than state.biggest_prime. Who found it?
-0		//const find = { exponent: message.data, sender: ___ };
-0		//actions.push({ do: "believe", ...find });
+0		// const find = { exponent: message.data, sender: ___ };
+0		// actions.push({ do: "believe", ...find });
 3		const find = { exponent: message.data, sender: message.msg_originator };
 3		if (message.data > state.biggest_prime)
 3			actions.push({ do: "believe", ...find });
 
 		// The finder becomes a peer:
-0		//actions.push({ do: "hear", peer: ___ });
+0		// actions.push({ do: "hear", peer: ___ });
 4		actions.push({ do: "hear", peer: message.msg_originator });
 
 		// With ttl above 0, forward a copy with a lower ttl to your peers:
-0		//const copy = { ...message, msg_forwarder: state.id, ttl: ___ };
+0		// const copy = { ...message, msg_forwarder: state.id, ttl: ___ };
 5		const copy = { ...message, msg_forwarder: state.id, ttl: message.ttl - 1 };
-0		//if (message.ttl > 0)
-0		//	actions.push({ do: "send", to: state.peers, message: copy });
+0		// if (message.ttl > 0)
+0		// 	actions.push({ do: "send", to: state.peers, message: copy });
 5		if (message.ttl > 0)
 5			actions.push({ do: "send", to: state.peers, message: copy });
 9		const informed = [message.msg_forwarder, message.msg_originator];

@@ -3,7 +3,7 @@ import { formatInt, sum } from "../common/format.ts";
 import { CHALLENGE } from "./challenge.ts";
 import type { Outcome, Result } from "./evaluate.ts";
 import type { Task } from "./functions.ts";
-import { ALL_RULES } from "./rules.ts";
+import { meetsOriginal } from "./rules.ts";
 import { connectedCount, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./trace.ts";
 
 type Headline = readonly [title: string, caption: string];
@@ -37,8 +37,7 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	}
 	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
 	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
-	if (ALL_RULES.every(({ id, isOurs }) => isOurs === true || statuses[id] === "holds" || statuses[id] === "absent"))
-		return [`Your function runs a network of ${NODE_COUNT}.`, cost];
+	if (meetsOriginal(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
 	if (reached < others - 1)

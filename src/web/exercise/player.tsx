@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Mersenne, prefersReducedMotion, useAnimationFrames, useDrawingSize } from "../common/ui.tsx";
 import { drawNetwork, layoutOf } from "./picture.ts";
-import { FIRST_ID, type LogEntry, type Trace, viewOfNode } from "./trace.ts";
+import { FIRST_ID, type LogEntry, NODE_COUNT, type Trace, viewOfNode } from "./trace.ts";
 import { nameOf } from "./words.ts";
 
 /** Virtual time passes this many times faster than real time. */
@@ -12,7 +12,7 @@ const STILL_TIME_MS = 12_000;
 const MAX_LOG_ENTRIES = 60;
 
 const nameOfNode = (node: number): string => nameOf(FIRST_ID + node);
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)}\u00a0s`;
 
 export function Player({ trace, label }: { readonly trace: Trace | null; readonly label: string }) {
 	const canvas = useRef<HTMLCanvasElement>(null);
@@ -87,6 +87,9 @@ interface NodeDetailsProps {
 
 function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 	const { peers, largest, log } = viewOfNode(trace, node, time);
+	// In the challenge the peers are fixed.
+	const evicts = trace.nodeCount === NODE_COUNT;
+	const peerTexts = peers.map(({ peer, silentMs }) => nameOfNode(peer) + (evicts ? ` ${seconds(silentMs)}` : ""));
 	const element = useRef<HTMLElement>(null);
 	useLayoutEffect(() => void element.current!.scrollIntoView({ block: "nearest" }), [node]);
 	return (
@@ -98,8 +101,7 @@ function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 				{largest.exponent === 2 ? ", as at the start" : `, found by ${nameOfNode(largest.finder)}`}
 			</p>
 			<p>
-				<b>Peers, and how long they have been silent:</b>{" "}
-				{peers.map(({ peer, silentMs }) => `${nameOfNode(peer)} ${seconds(silentMs).replace(" ", "\u00a0")}`).join(", ") || "none"}
+				<b>{evicts ? "Peers, and how long they have been silent:" : "Peers:"}</b> {peerTexts.join(", ") || "none"}
 			</p>
 			<ol aria-label="Messages, the latest first" tabIndex={0}>
 				{log.slice(0, MAX_LOG_ENTRIES).map((entry, index) => (

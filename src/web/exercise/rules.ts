@@ -79,6 +79,11 @@ export function firstFailing(statuses: Statuses): Rule | undefined {
 	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
 }
 
+/** Whether all rules of the original exercise hold, as far as they apply. */
+export function meetsOriginal(statuses: Statuses): boolean {
+	return ALL_RULES.every(({ id, isOurs }) => isOurs === true || statuses[id] === "holds" || statuses[id] === "absent");
+}
+
 /** How far a student has come, as a class shows it. */
 export interface Grade {
 	/** The level of `gimps-node judge` below the lowest one with a rule that does not hold. */

@@ -131,7 +131,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 			const { text, outcome } = await tryCode(lines.join("\n"), language);
 			const [, first, last = first] = /Remove the \S+ in lines? (\d+)(?: (?:to|and) (\d+))?/.exec(text) ?? [];
 			const blank = Number(/Replace ___ in line (\d+)/.exec(text)?.[1]) - 1;
-			const believes = lines.findIndex((line) => line.startsWith('\t\tactions.push({ do: "believe"'));
+			const believes = lines.findIndex((line) => line.includes('do: "believe"'));
 			if (first !== undefined)
 				for (let line = Number(first) - 1; line < Number(last); line++) lines[line] = lines[line]!.replace(COMMENT[language], "");
 			else if (blank >= 0) lines[blank] = lines[blank]!.replace(BLANK, answers.shift()!);
