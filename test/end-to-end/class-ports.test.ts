@@ -12,40 +12,42 @@ import { until } from "./until.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-async function startClass(...more: readonly string[]) {
-	const [basePort, http, port] = [await freePorts(3), await freePorts(), await freePorts()];
+/** `more` returns further options, given a free port. */
+async function startClass(more: (visitors: number) => Promise<readonly string[]> | readonly string[]) {
+	// A hundred students have ids up to 203 above the base port, and the class listens on each.
+	const first = await freePorts(3 + 204);
+	const [http, port, visitors, basePort] = [first, first + 1, first + 2, first + 3];
 	const options = { "base-port": basePort, http, port, "data-dir": bed.folder() };
-	const teacher = bed.run(["class", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`), ...more]);
-	return { teacher, basePort, http, port };
+	const teacher = bed.run(["class", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`), ...(await more(visitors))]);
+	return { teacher, basePort, http, port, visitors };
 }
 
 const getJson = async <T>(port: number, path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${port}/${path}`)).json()) as T;
 
-/** Does nothing if another program has the port already. */
 async function occupy(port: number): Promise<void> {
 	const server = createServer().listen(port, "0.0.0.0");
 	onTestFinished(() => void server.close());
-	await once(server, "listening").catch(() => {});
+	await once(server, "listening");
 }
 
 test("a class exits if the port that was given for browsers is in use, before it invites anybody", async () => {
-	const visitors = await freePorts();
-	await occupy(visitors);
-	const { teacher } = await startClass(`--visitors=${visitors}`);
+	const { teacher, visitors } = await startClass(async (port) => {
+		await occupy(port);
+		return [`--visitors=${port}`];
+	});
 	expect((await teacher.ended).code).toBe(1);
 	expect(teacher.stderr).toBe(`gimps-node: port ${visitors} is in use: give visitors another one with --visitors\n`);
 });
 
 test("a class runs without a page for browsers, and the public URL names the host in its command", async () => {
-	const { teacher, http, port } = await startClass("--visitors=off", "--public-url=https://primes.school.example");
+	const { teacher, http, port } = await startClass(() => ["--visitors=off", "--public-url=https://primes.school.example"]);
 	expect(await until("the page answers", () => getJson(http, "visitors"))).toMatchObject({ url: null });
 	expect((await getJson<ClusterState>(http, "cluster")).lesson!.invitation).toContain(`--join primes.school.example:${port}`);
 	expect(teacher.stderr).not.toContain("browser");
 });
 
 test("a hundred students join at once, and all are connected to the network", { tags: "long" }, async () => {
-	const visitors = await freePorts();
-	const { basePort, http, port } = await startClass(`--visitors=${visitors}`);
+	const { basePort, http, port, visitors } = await startClass((free) => [`--visitors=${free}`]);
 	await until("the class is open", () => getJson(visitors, "network"));
 	const students = await Promise.all(Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })));
 	const ids = new Set(students.map(({ id }) => id));

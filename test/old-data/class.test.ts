@@ -3,6 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
+import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
@@ -17,7 +18,7 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 	const results = readFileSync(join(folder, "results.csv"));
 	const [http, port] = [await freePorts(), await freePorts()];
 	// Node ids are ports, and those of this folder lie among the ports that the system gives to outgoing connections.
-	const basePort = await freePorts(5);
+	const basePort = await freePorts(PORT_OFFSET + 3);
 	const moved = (text: string): string => text.replaceAll(/\b3470(\d)\b/g, (_, index: string) => String(basePort + Number(index)));
 	writeFileSync(join(folder, "class.json"), moved(readFileSync(join(folder, "class.json"), "utf8")));
 	const teacher = bed.run(["class", `--port=${port}`, `--http=${http}`, "--visitors=off", `--base-port=${basePort}`, "--data-dir", folder]);

@@ -7,6 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClusterState, NodeState, Student } from "../../src/http/contract.ts";
 import { sendMessage } from "../../src/lab/programs/lines.ts";
+import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
 import { solutionOf } from "../../src/web/exercise/functions.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
@@ -27,7 +28,12 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 
 	const start = async () => {
 		folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
-		const ports = { "base-port": await freePorts(8), http: await freePorts(), visitors: await freePorts(), port: await freePorts() };
+		const ports = {
+			"base-port": await freePorts(PORT_OFFSET + 3),
+			http: await freePorts(),
+			visitors: await freePorts(),
+			port: await freePorts(),
+		};
 		[http, visitors] = [ports.http, ports.visitors];
 		options = Object.entries({ ...ports, "data-dir": folder }).flatMap(([name, value]) => [`--${name}`, String(value)]);
 		teacher = new DaemonProcess(["class", ...options]);
