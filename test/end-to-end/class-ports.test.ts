@@ -1,9 +1,10 @@
 // A class on a machine whose ports are partly in use, and a class of a hundred.
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import type { ClusterState, NodeState } from "../../src/http/contract.ts";
 import type { ClassNetwork } from "../../src/lab/programs/messages.ts";
+import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
 import { ScriptedStudent } from "../lab/programs/scripted-student.ts";
 import { freePorts } from "./ports.ts";
 import { TestBed } from "./test-bed.ts";
@@ -14,8 +15,8 @@ afterEach(() => bed.close());
 
 /** `more` returns further options, given a free port. */
 async function startClass(more: (visitors: number) => Promise<readonly string[]> | readonly string[]) {
-	// A hundred students have ids up to 203 above the base port, and the class listens on each.
-	const first = await freePorts(3 + 204);
+	// The three built-in nodes listen PORT_OFFSET above their ids.
+	const first = await freePorts(3 + PORT_OFFSET + 3);
 	const [http, port, visitors, basePort] = [first, first + 1, first + 2, first + 3];
 	const options = { "base-port": basePort, http, port, "data-dir": bed.folder() };
 	const teacher = bed.run(["class", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`), ...(await more(visitors))]);
@@ -31,10 +32,20 @@ async function occupy(port: number): Promise<void> {
 }
 
 test("a class exits if the port that was given for browsers is in use, before it invites anybody", async () => {
-	const { teacher, visitors } = await startClass(async (port) => {
-		await occupy(port);
-		return [`--visitors=${port}`];
+	const { teacher, visitors, port } = await startClass(async (free) => {
+		await occupy(free);
+		return [`--visitors=${free}`];
 	});
+	// A student who is waiting for the class to restart must not keep it alive.
+	const attempts = setInterval(
+		() =>
+			connect(port, "127.0.0.1")
+				.on("error", () => {})
+				.resume()
+				.write('{"type":"joins","name":"ben"}\n'),
+		20,
+	);
+	onTestFinished(() => clearInterval(attempts));
 	expect((await teacher.ended).code).toBe(1);
 	expect(teacher.stderr).toBe(`gimps-node: port ${visitors} is in use: give visitors another one with --visitors\n`);
 });
@@ -52,8 +63,8 @@ test("a hundred students join at once, and all are connected to the network", { 
 	const students = await Promise.all(Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })));
 	const ids = new Set(students.map(({ id }) => id));
 	expect(ids.size).toBe(100);
-	// A program listens 100 ports above its id, and needs the ports that are the ids of the others.
-	expect([...ids, basePort, basePort + 1, basePort + 2].filter((id) => ids.has(id + 100))).toEqual([]);
+	// A program listens PORT_OFFSET above its id, and needs the ports that are the ids of the others.
+	expect([...ids, basePort, basePort + 1, basePort + 2].filter((id) => ids.has(id + PORT_OFFSET))).toEqual([]);
 	for (const student of students) student.send({ type: "listens" });
 	for (const student of students) {
 		student.dial(student.peers[0]!);

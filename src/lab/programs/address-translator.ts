@@ -57,7 +57,7 @@ export class AddressTranslator {
 		if (this.#proxyPorts.has(id)) return;
 		// Set at once, so that a second call does not open another proxy meanwhile.
 		this.#proxyPorts.set(id, id);
-		const server = createServer((socket) => this.#onProxyConnection(id, socket)).unref();
+		const server = createServer((socket) => this.#onProxyConnection(id, socket.unref())).unref();
 		await once(server.listen(id, "127.0.0.1"), "listening").catch(async (error: unknown) => {
 			if (mustEqualId) throw error;
 			await once(server.listen(0, "127.0.0.1"), "listening");

@@ -58,7 +58,8 @@ export class Classroom {
 	readonly #options: ClassroomOptions;
 	readonly #files: ClassFiles;
 	readonly #students: Student[] = [];
-	readonly #server = createServer((socket) => this.accept(socket)).unref();
+	/** Students who wait for a restart connect at once. If the start then fails, they must not keep this process alive. */
+	readonly #server = createServer((socket) => this.accept(socket.unref())).unref();
 	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
