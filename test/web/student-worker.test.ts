@@ -2,11 +2,10 @@
 import { afterEach, expect, test, vi } from "vitest";
 
 afterEach(() => {
-	vi.useRealTimers();
 	vi.unstubAllGlobals();
 });
 
-test("the first heartbeat is sent at once, so that the page notices a function that hangs on its first message", async () => {
+test("a heartbeat is sent before the student's code runs, so that the page notices if it hangs", async () => {
 	const page = new EventTarget();
 	const postMessage = vi.fn();
 	class EngineWorker extends EventTarget {
@@ -14,10 +13,14 @@ test("the first heartbeat is sent at once, so that the page notices a function t
 	}
 	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
 	vi.stubGlobal("postMessage", postMessage);
+	vi.stubGlobal("reportError", postMessage);
 	vi.stubGlobal("Worker", EngineWorker);
 	// A static import would run before the stand-ins exist.
 	await vi.importActual("../../src/web/join/student-worker.ts");
-	vi.useFakeTimers();
-	page.dispatchEvent(new MessageEvent("message", { data: { type: "start", id: 5002, caller: 4999, peers: [5001], kernel: null } }));
-	expect(postMessage).toHaveBeenNthCalledWith(1, { type: "heartbeat" });
+	// Loading JavaScript redirects the console.
+	vi.stubGlobal("console", { ...console });
+	page.dispatchEvent(new MessageEvent("message", { data: { type: "function", code: 'throw new Error("it ran")', python: null } }));
+	await expect
+		.poll(() => postMessage.mock.calls.flat())
+		.toEqual([{ type: "loading" }, { type: "heartbeat" }, { type: "load-error", reason: "it ran" }]);
 });
