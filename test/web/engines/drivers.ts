@@ -72,6 +72,9 @@ const FIREFOX_PREFERENCES = {
 	"fission.autostart": false,
 };
 
+/** Firefox logs this as an error even if the page handles it. */
+const LOST_WEBSOCKET = /(connection to the server at|The connection to) wss?:/;
+
 async function firefox(place: Place): Promise<Driver> {
 	const preferences = Object.entries(FIREFOX_PREFERENCES).map(([name, value]) => `user_pref("${name}", ${value});\n`);
 	writeFileSync(join(place.home, "user.js"), preferences.join(""));
@@ -87,7 +90,8 @@ async function firefox(place: Place): Promise<Driver> {
 	const calls: PromiseWithResolvers<unknown>[] = [];
 	socket.on("message", (data: Buffer) => {
 		const { id, method, params, error, message, result } = JSON.parse(data.toString());
-		if (method === "log.entryAdded" && params.type === "javascript" && params.level === "error") errors.push(params.text);
+		if (method === "log.entryAdded" && params.type === "javascript" && params.level === "error" && !LOST_WEBSOCKET.test(params.text))
+			errors.push(params.text);
 		if (error === undefined) calls[id]?.resolve(result);
 		else calls[id]?.reject(new Error(`${error}: ${message}`));
 	});
@@ -95,6 +99,7 @@ async function firefox(place: Place): Promise<Driver> {
 	const call = <T>(method: string, params: object): Promise<T> => {
 		const id = calls.push(Promise.withResolvers()) - 1;
 		socket.send(JSON.stringify({ id, method, params }), (error) => error && calls[id]!.reject(error));
+		setTimeout(() => calls[id]!.reject(new Error(`Firefox has not answered ${method}`)), TIMEOUT_MS).unref();
 		return calls[id]!.promise as Promise<T>;
 	};
 

@@ -64,7 +64,8 @@ export class Room {
 	async port(host: Host = "laptop"): Promise<number> {
 		const port = await freePorts();
 		const server = createServer().listen(port, "127.0.0.1");
-		await once(server, "listening");
+		// Another test run on this machine may have just taken the port.
+		if (!(await once(server, "listening").catch(() => false))) return this.port(host);
 		const [file, ...args] = [...this.lab.onNetworkOf(host), process.execPath, "-e", RELAY_SOURCE];
 		const relay = spawn(file, args, { stdio: ["ignore", "ignore", "inherit", "ipc"] });
 		this.#relays.push(relay);
