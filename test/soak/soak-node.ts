@@ -90,9 +90,11 @@ export class SoakNode {
 	/** Opens a new connection for each request, because the node could close an idle one just when it is used again. */
 	async #records(): Promise<number> {
 		for (;;) {
-			const answer = await fetch(`${this.process.url}/state`, { headers: { connection: "close" } });
-			// If the node is suspended for longer than its timeout for requests, it refuses them.
-			if (answer.ok) return ((await answer.json()) as NodeState).search.records;
+			const answer = await fetch(`${this.process.url}/state`, { headers: { connection: "close" } }).catch(() => undefined);
+			// If the node is suspended for longer than its timeout for requests, it refuses them or hangs up.
+			if (answer?.ok) return ((await answer.json()) as NodeState).search.records;
+			// This throws if the node has ended.
+			await this.#probe();
 		}
 	}
 

@@ -16,8 +16,11 @@ const { values } = parseArgs({
 	options: {
 		/** How long to measure, after the warm-up. */
 		minutes: { type: "string", default: "10" },
-		/** The minutes of warm-up, during which tables reach their maximum size and V8 compiles the code. */
-		warmup: { type: "string", default: "4" },
+		/**
+		 * The minutes of warm-up. For about a quarter of an hour, V8 compiles more code, the set of seen
+		 * messages fills up to its limit, and malloc keeps more freed memory. Each looks like a leak.
+		 */
+		warmup: { type: "string", default: "16" },
 		from: { type: "string", default: "20000" },
 		/** A file for all samples, one per line. */
 		samples: { type: "string" },
