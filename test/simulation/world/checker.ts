@@ -12,11 +12,14 @@ import type { Records } from "../../../src/node/driver.ts";
 import type { Input, Output } from "../../../src/node/events.ts";
 import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
+import { batchText } from "../../../src/search/batch.ts";
 import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
 import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { leaseText } from "../../../src/search/payloads.ts";
 import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { OWN } from "../../../src/search/shared/trust.ts";
 import { prpResidueOf, residueOf } from "../residues.ts";
+import { signature } from "../simulated-crypto.ts";
 import type { SimulatedDaemon } from "../simulated-daemon.ts";
 import { factorOf, refutes } from "../small-factors.ts";
 import { ExerciseModel } from "./exercise-model.ts";
@@ -71,6 +74,7 @@ export class Checker {
 	/** The shared tests that had been running for a while at that stop. */
 	#begun = { exponents: [] as readonly number[], losses: 0 };
 	#now = 0;
+	#startedAt = 0;
 	/** What it has sent to others since its database was last lost. */
 	#announced = { losses: 0, key: "", seq: 0, primes: new Set<number>() };
 	/** The exponents for which it has repeated another key's test. */
@@ -82,6 +86,9 @@ export class Checker {
 	#core!: Core;
 	#hasHadLink = false;
 	#idleTimers = 0;
+	readonly #storedHashes = new Map<string, string>();
+	/** The lists of trusted and rejected keys that were stored last, and how often in a row. */
+	#standing = { text: "", times: 0 };
 	/** The changes of the search that are not in the database yet, oldest first. */
 	#unwritten: Records[] = [];
 	#wasSearching = false;
@@ -126,6 +133,8 @@ export class Checker {
 		this.#hasHadLink = false;
 		this.#core = core;
 		this.#unwritten = [];
+		this.#storedHashes.clear();
+		this.#standing = { text: "", times: 0 };
 		this.#idleTimers = 0;
 		this.queuedChecks.clear();
 		if (core.shared !== null) this.#watchChecks(core.shared);
@@ -168,6 +177,7 @@ export class Checker {
 		if (input.type === "tested" || input.type === "test-failed") this.#tests.delete(input.exponent);
 		if (input.type === "verdict") this.#claimTests.delete(input.exponent);
 		if (input.type === "reset") this.#onReset();
+		if (input.type === "start") this.#startedAt = now;
 		// A node that searches alone starts again at its last prime whenever it was interrupted, and so does the search of the small exponents.
 		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed")
 			for (const exponent of this.#timesTested.keys())
@@ -177,6 +187,8 @@ export class Checker {
 			else if (output.type === "cancel") this.#tests.delete(output.exponent);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output);
+			else if (output.type === "credit" && output.credit.kind === "answers")
+				assert(output.credit.afterMs <= now - this.#startedAt, "a round trip is too long");
 			else if (output.type === "store") this.#unwritten.push(output.change);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
@@ -185,6 +197,7 @@ export class Checker {
 		if (input.type === "sleep" || input.type === "stop")
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
 		if (input.type === "loaded") this.#checkRestart();
+		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records") checkKeys(shared);
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
 		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
@@ -247,6 +260,17 @@ export class Checker {
 	// A restart changes nothing
 
 	#onWritten(records: Records): void {
+		for (const { batch, hash } of records.batches ?? []) {
+			assert(signature(batch.key, batchText(batch)) === batch.sig, "stored a batch with a false signature");
+			const previous = this.#storedHashes.get(`${batch.key} ${batch.seq - 1}`);
+			assert(batch.prev === (previous ?? batch.prev), "stored a batch that does not continue its journal");
+			this.#storedHashes.set(`${batch.key} ${batch.seq}`, hash);
+		}
+		if (records.standing !== undefined) {
+			const text = JSON.stringify(records.standing);
+			this.#standing = { text, times: text === this.#standing.text ? this.#standing.times + 1 : 1 };
+			assert(this.#standing.times <= 5, "stores the same lists of keys again and again");
+		}
 		// When a node stops, each remaining write gets only one attempt, so some may be skipped.
 		if (records.primes !== undefined || !this.daemon.isUp) return;
 		assert(this.#unwritten.shift() === records, "a write has overtaken an earlier one");
@@ -327,6 +351,8 @@ export class Checker {
 				this.#found.add(exponent);
 				return void claimedPrimes.add(exponent);
 			}
+			case "own-mistake":
+				return assert(this.#facts.miscomputed.size > 0, "gave up its key without a mistake");
 			case "own-journal-forked":
 				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
 			case "key-wrong": {
@@ -386,6 +412,15 @@ export class Checker {
 			const hasTrustedResult = shared.evidence.knowledge.records(exponent).some(({ key }) => shared.evidence.trust.isTrusted(key));
 			assert(exponent < MIN_SHARED_EXPONENT || hasTrustedResult, `M${exponent} has the state ${state} without a trusted result`);
 		}
+	}
+}
+
+/** The parts of the search agree about each key, and only valid leases of keys that are not rejected count. */
+function checkKeys({ evidence: { trust }, journals, scheduler: { leases } }: SharedSearch): void {
+	for (const { number, trust: level } of journals.table.all()) assert(level === trust.levelOf(number), "a journal has the wrong quota");
+	for (const { key, lease } of leases.held()) {
+		assert(!trust.isRejected(key), "a rejected key holds a lease");
+		assert(signature(lease.key, leaseText(lease)) === lease.sig, "a forged lease counts");
 	}
 }
 

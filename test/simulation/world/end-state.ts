@@ -45,7 +45,10 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent))
 			return `nobody announced the prime ${exponent}`;
 	}
-	return null;
+	if (shared === null || !daemon.isUp) return null;
+	const { known } = daemon.database.state.standing;
+	const isStored = (number: number): boolean => known.includes(shared.journals.table.get(number).key);
+	return shared.evidence.trust.trustedKeys.every(isStored) ? null : "it has not stored whom it trusts";
 }
 
 /** Describes what is wrong between two running nodes; null if nothing is. */

@@ -1,9 +1,11 @@
-// A peer that visits one node, mostly for a few seconds. Everything that it sends is well-formed and
-// signed, but extreme: exponents at the edges, false and useless results, chains of keys.
+// A peer that visits one node, mostly for a few seconds. What it sends is well-formed, but
+// extreme or forged: exponents at the edges, false and useless results, chains of keys, batches that
+// do not continue their journal, and leases and forks in the victim's name.
 import { type Batch, batchText } from "../../../src/search/batch.ts";
+import { blockOf } from "../../../src/search/blocks.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
 import { MAX_HEADS_PER_MESSAGE } from "../../../src/search/limits.ts";
-import { headOf, SHARED_VERSION } from "../../../src/search/payloads.ts";
+import { type Head, headOf, leaseText, SHARED_VERSION } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { LinkOpened } from "../../../src/protocol/events.ts";
 import { parseMessage, type Received } from "../../../src/protocol/messages/parse.ts";
@@ -19,8 +21,9 @@ export interface Visit {
 	/** The exponents that the world searches, and the primes among them. */
 	readonly exponents: readonly number[];
 	readonly primes: readonly number[];
-	/** The results that the victim has published. */
-	readonly published: readonly WireRecord[];
+	/** The batches that the victim has published, and the keys of all nodes. */
+	readonly published: readonly Batch[];
+	readonly keys: readonly string[];
 	/** The addresses of the world's nodes. */
 	readonly addresses: readonly string[];
 }
@@ -39,6 +42,7 @@ export class OddPeer implements Host {
 	readonly batches = new Map<string, Batch>();
 	readonly #visit: Visit;
 	readonly #simulation: SimulationDependencies;
+	readonly #forged = new Map<string, Batch>();
 	#messageId = 0;
 
 	constructor(visit: Visit, simulation: SimulationDependencies) {
@@ -62,6 +66,7 @@ export class OddPeer implements Host {
 		this.#send(link, "PING", null);
 		if (random.happens(0.5)) this.#send(link, "PRIME", 2, { msg_originator_addr: random.pick(this.#visit.addresses) });
 		const heads = [...this.batches.values()].map((batch) => headOf(batch.key, 1, hashOf(batchText(batch))));
+		if (random.happens(0.5)) this.#forge(link, heads);
 		while (heads.length > 0)
 			this.#send(link, "HAVE", { heads: heads.splice(0, MAX_HEADS_PER_MESSAGE), forks: [], version: SHARED_VERSION });
 	}
@@ -69,8 +74,32 @@ export class OddPeer implements Host {
 	received(link: number, received: Received): void {
 		if (received.kind === "message" && received.message.msg_type === "PING") this.#send(link, "PONG", null);
 		if (received.kind !== "message" || received.message.msg_type !== "WANT") return;
-		const batches = received.message.data.flatMap(([key]) => this.batches.get(key) ?? []);
-		if (batches.length > 0) this.#send(link, "RESULT", batches);
+		for (const [key, from, count] of received.message.data) {
+			const journal = [this.batches.get(key), this.#forged.get(key)].slice(from - 1, from - 1 + count);
+			const batches = from === 0 ? this.#falseFork(key) : journal.filter((batch) => batch !== undefined);
+			if (batches.length > 0) this.#send(link, "RESULT", batches);
+		}
+	}
+
+	/** Announces an invalid second batch of its first key and forks of honest keys, and sends a true lease and a forged one. */
+	#forge(link: number, heads: Head[]): void {
+		const { random } = this.#simulation;
+		const first = this.batches.values().next().value!;
+		const { key } = first;
+		const isChained = random.happens(0.5);
+		const second = { ...first, seq: 2, prev: hashOf(isChained ? batchText(first) : "another batch") };
+		this.#forged.set(key, { ...second, sig: isChained ? first.sig : signature(key, batchText(second)) });
+		heads[0] = headOf(key, 2, hashOf(batchText(second)));
+		this.#send(link, "HAVE", { heads: [], forks: this.#visit.keys, version: SHARED_VERSION });
+		const lease = { key, number: 2 ** 50, cells: [blockOf(random.pick(this.#visit.exponents)).start], seconds: 60 };
+		const signed = { ...lease, sig: signature(key, leaseText(lease)) };
+		this.#send(link, "LEASE", [signed, { ...signed, key: random.pick(this.#visit.keys) }]);
+	}
+
+	/** A real batch of the key, together with itself or with one that the key has not signed. */
+	#falseFork(key: string): Batch[] {
+		const real = this.#visit.published.find((batch) => batch.key === key);
+		return real === undefined ? [] : [real, { ...real, time: real.time + this.#simulation.random.integer(0, 1) }];
 	}
 
 	dialFailed(): void {
@@ -92,7 +121,10 @@ export class OddPeer implements Host {
 	/** Each key agrees with the next about three exponents that need no test. The first also copies results of the victim. */
 	#addChain(length: number): void {
 		const three = (index: number): WireRecord[] => [0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
-		const copied = this.#visit.published.filter(([, kind]) => kind === "L" || kind === "R").slice(0, 4);
+		const copied = this.#visit.published
+			.flatMap(({ records }) => records)
+			.filter(([, kind]) => kind === "L" || kind === "R")
+			.slice(0, 4);
 		this.#addJournal([...copied, ...three(0)]);
 		for (let index = 0; index < length; index++) this.#addJournal([...three(index), ...three(index + 1)]);
 	}

@@ -238,14 +238,15 @@ export class World {
 		const { exponents, guiltyKeys, claimedPrimes } = this.#facts;
 		const primes = exponents.filter(isKnownMersenne);
 		const addresses = this.machines.map((machine) => this.#addressOf(machine.daemon.port));
-		const published = daemon.database.batchesOf(daemon.key).flatMap(({ records }) => records);
+		const published = daemon.database.batchesOf(daemon.key);
+		const keys = this.machines.map((machine) => machine.daemon.key);
 		const victim = this.#addressOf(daemon.port);
-		const peer = new OddPeer({ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, addresses }, this);
+		const peer = new OddPeer({ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses }, this);
 		for (const { key, records } of peer.batches.values()) {
 			const isTrue = ([exponent, kind, res64]: (typeof records)[number]): boolean =>
 				res64 === (kind === "L" ? residueOf(exponent) : prpResidueOf(exponent));
 			if (!records.every(isTrue)) guiltyKeys.add(key);
-			this.#facts.hasCopies ||= records.some((record) => published.includes(record) && !isTrue(record));
+			this.#facts.hasCopies ||= records.some((record) => published.some((batch) => batch.records.includes(record)) && !isTrue(record));
 			for (const record of records) if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
 			if (peer.batches.size <= 3) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
 		}
