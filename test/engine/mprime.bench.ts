@@ -10,7 +10,7 @@
 //   --processor-time          for a busy machine; it leaves out cores, which needs wall time
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -225,6 +225,8 @@ function mprimeSettings({ exponents, threads = 1, memoryMib = 1_000, search }: W
 }
 
 async function race(path: string): Promise<void> {
+	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
+		throw new Error(`${path} is not a file: give the path of the program mprime`);
 	const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 	print(`${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}${options.avx2 ? ", AVX2 only" : ""}`);
 	print(`Seconds of ${options["processor-time"] ? "processor" : "wall"} time for the whole work.\n`);
