@@ -1,6 +1,8 @@
 // The messages between a node in a browser (src/web/join) and the web worker that runs its primality tests (browser/worker.ts).
 import type { SequenceState } from "./saves/save-file.ts";
 
+export type { Point, SequenceState } from "./saves/save-file.ts";
+
 export type ToEngine =
 	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }

@@ -3,7 +3,7 @@
 // numbered series of batches. Everything is held in memory while the page is open, and written to the
 // browser's database (database.ts) for the next visit. Without a database, as in some private windows,
 // each visit starts empty.
-import type { SequenceState } from "../../engine/saves/save-file.ts";
+import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";

@@ -8,7 +8,7 @@
 //	values	"notes"		StoredNotes
 //	values	"test"		StoredTest
 //	values	"owner"		the token of the tab that may write (database.ts)
-import type { Point, SequenceState } from "../../engine/saves/save-file.ts";
+import type { Point, SequenceState } from "../../engine/browser-messages.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
 import type { Batch, HashedBatch } from "../../search/batch.ts";
 import type { RestoredSearch } from "../../search/shared/events.ts";
