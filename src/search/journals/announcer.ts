@@ -6,7 +6,7 @@ import { MAX_HEADS_PER_MESSAGE } from "../limits.ts";
 import { type Have, type Head, headOf, SHARED_VERSION } from "../payloads.ts";
 import type { Journal } from "../shared/events.ts";
 import { Throttle } from "../throttle.ts";
-import type { Journals } from "./journals.ts";
+import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /** Waiting lets one message announce many batches, and saves announcing a batch to partners that announce it themselves in the meantime. */
@@ -16,20 +16,22 @@ export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
 /** At the end of a search, a new checksum is sent without delay. The interval is for the partners' rate limit on HAVE. */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 
+type Dependencies = Pick<Common, "emit" | "forks" | "partners" | "random" | "table">;
+
 export class Announcer {
-	readonly #journals: Journals;
+	readonly #dependencies: Dependencies;
 	/** The journals that have grown or were found to be forked since the last announcement. */
 	readonly #changed = new Set<Journal>();
 	readonly #announcements = new Throttle(ANNOUNCE_TIMING);
 	readonly #finalChecksums = new Throttle(FINAL_CHECKSUM_TIMING);
 	#antiEntropyAt = Number.POSITIVE_INFINITY;
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	start(now: number): void {
-		this.#antiEntropyAt = now + ANTI_ENTROPY_INTERVAL_MS * this.#journals.dependencies.random();
+		this.#antiEntropyAt = now + ANTI_ENTROPY_INTERVAL_MS * this.#dependencies.random();
 	}
 
 	get timerAt(): number {
@@ -37,11 +39,11 @@ export class Announcer {
 	}
 
 	onTimer(now: number): void {
-		const { partners, dependencies } = this.#journals;
+		const { partners, random } = this.#dependencies;
 		if (now >= this.#announcements.dueAt) this.#announceChanges(now);
 		if (now >= this.#antiEntropyAt) {
 			this.#antiEntropyAt = now + ANTI_ENTROPY_INTERVAL_MS;
-			this.#sendChecksum(partners.pickRandom(1, dependencies.random));
+			this.#sendChecksum(partners.pickRandom(1, random));
 		}
 		if (now >= this.#finalChecksums.dueAt) {
 			this.#finalChecksums.onRun(now);
@@ -60,13 +62,13 @@ export class Announcer {
 
 	/** Announces new forks (keys that signed two versions of a batch) to all partners, and new heads to a few. */
 	#announceChanges(now: number): void {
-		const { forks, partners, dependencies } = this.#journals;
+		const { forks, partners, random } = this.#dependencies;
 		this.#announcements.onRun(now);
 		const changed = [...this.#changed];
 		this.#changed.clear();
 		const forkedKeys = changed.map(({ key }) => key).filter((key) => forks.has(key));
 		if (forkedKeys.length > 0) this.#send(partners.active(), { heads: [], forks: forkedKeys.slice(-MAX_HEADS_PER_MESSAGE) });
-		for (const partner of partners.pickRandom(ANNOUNCE_FANOUT, dependencies.random)) {
+		for (const partner of partners.pickRandom(ANNOUNCE_FANOUT, random)) {
 			const missing = changed.filter(({ key, seq }) => !forks.has(key) && partner.heads.get(key) < seq);
 			this.#sendHeads(partner, missing);
 		}
@@ -78,38 +80,38 @@ export class Announcer {
 	}
 
 	sendChecksumIfNew(partners: readonly PartnerState[]): void {
-		this.#sendChecksum(partners.filter(({ sentChecksum }) => sentChecksum !== this.#journals.table.checksum));
+		this.#sendChecksum(partners.filter(({ sentChecksum }) => sentChecksum !== this.#dependencies.table.checksum));
 	}
 
 	/** At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent the checksum when it changes. */
 	onRangeResolved(now: number): void {
-		const { partners, table } = this.#journals;
+		const { partners, table } = this.#dependencies;
 		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum)) this.#finalChecksums.request(now);
 	}
 
 	/** Answers with this node's heads of the journals that the partner listed, and of those in which the partner seems to be behind. */
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
-		const { table, dependencies } = this.#journals;
+		const { table, random } = this.#dependencies;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
 		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this node has told it about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);
 		const wasAnnounced = ({ key, seq }: Journal): boolean => partner.announcedHeads.get(key) >= seq;
 		// The partner may have lost earlier announcements, so some are repeated.
-		const repeated = randomSlice(missing.filter(wasAnnounced), MAX_HEADS_PER_MESSAGE, dependencies.random);
+		const repeated = randomSlice(missing.filter(wasAnnounced), MAX_HEADS_PER_MESSAGE, random);
 		this.#sendHeads(partner, [...new Set([...listed, ...missing.filter((journal) => !wasAnnounced(journal)), ...repeated])]);
 	}
 
 	/** The checksum does not cover untrusted journals. One of them may belong to the partner, which needs to know its head if it has lost its database. */
 	announceUntrusted(partner: PartnerState): void {
-		const untrusted = this.#journals.table.all().filter(({ trust }) => trust !== "trusted");
+		const untrusted = this.#dependencies.table.all().filter(({ trust }) => trust !== "trusted");
 		this.#sendHeads(partner, untrusted);
 	}
 
 	/** Sends the checksum, together with the head of this node's journal and the latest known forks. */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
-		const { own, checksum } = this.#journals.table;
+		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;
-		const forks = [...this.#journals.forks.keys()].slice(-MAX_HEADS_PER_MESSAGE);
+		const forks = [...this.#dependencies.forks.keys()].slice(-MAX_HEADS_PER_MESSAGE);
 		this.#send(to, { heads: own.seq > 0 ? [headOf(own.key, own.seq, own.hash)] : [], forks, sum: checksum, ...extra });
 	}
 
@@ -121,7 +123,7 @@ export class Announcer {
 
 	#send(to: readonly PartnerState[], have: Have): void {
 		const payload = { msg_type: "HAVE", data: { ...have, version: SHARED_VERSION } } as const;
-		if (to.length > 0) this.#journals.dependencies.emit({ type: "send", to, payload });
+		if (to.length > 0) this.#dependencies.emit({ type: "send", to, payload });
 	}
 }
 

@@ -6,7 +6,7 @@ import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS 
 import type { Want } from "../payloads.ts";
 import { event, type Journal, type Partner, type VerifiedBatch } from "../shared/events.ts";
 import { Throttle } from "../throttle.ts";
-import type { Journals } from "./journals.ts";
+import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /** Batches that are requested but have not arrived are "in flight". This many of the largest size fill three quarters of a link's send queue. */
@@ -36,8 +36,14 @@ interface Request {
 
 type Appended = HashedBatch & { readonly journal: Journal };
 
+interface Dependencies extends Pick<Common, "emit" | "onJournalChanged" | "partners" | "random" | "table" | "verify"> {
+	/** Hands the fork detector the batches that it has requested, and returns the others. */
+	readonly withoutForkAnswers: (from: Partner, batches: readonly Batch[]) => readonly Batch[];
+	readonly investigateFork: (partner: PartnerState, key: string, seq: number) => void;
+}
+
 export class Fetcher {
-	readonly #journals: Journals;
+	readonly #dependencies: Dependencies;
 	/** The open requests, by key. */
 	readonly #requests = new Map<string, Request>();
 	/** The keys whose journals may have batches that are not requested yet. */
@@ -50,13 +56,13 @@ export class Fetcher {
 	/** While the database is failing, the fetcher requests nothing. */
 	isStorageWorking = true;
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	/** Whether a partner has further batches of a queued or requested journal. */
 	get isBehind(): boolean {
-		const { partners, table } = this.#journals;
+		const { partners, table } = this.#dependencies;
 		return [...this.#queue, ...this.#requests.keys()].some((key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0);
 	}
 
@@ -105,7 +111,7 @@ export class Fetcher {
 
 	/** One round of requests. A journal whose partners are all busy moves to the end of the queue. */
 	#sendRequests(now: number): void {
-		const { table, partners, dependencies } = this.#journals;
+		const { table, partners, emit } = this.#dependencies;
 		this.rounds.onRun(now);
 		const inFlight = new Map<number, number>();
 		const inFlightOn = (link: number): number => inFlight.get(link) ?? 0;
@@ -139,18 +145,18 @@ export class Fetcher {
 			wants.set(partner, [...(wants.get(partner) ?? []), [key, nextSeq, count]]);
 		}
 		// A partner gets at most MAX_IN_FLIGHT_PER_LINK requests, which fit into one message.
-		for (const [to, data] of wants) dependencies.emit({ type: "send", to: [to], payload: { msg_type: "WANT", data } });
+		for (const [to, data] of wants) emit({ type: "send", to: [to], payload: { msg_type: "WANT", data } });
 	}
 
 	#chooseSource(sources: readonly PartnerState[]): PartnerState | undefined {
 		const responsive = sources.filter(({ link }) => !this.#unresponsive.has(link));
 		const candidates = responsive.length > 0 ? responsive : sources;
-		return candidates[Math.floor(this.#journals.dependencies.random() * candidates.length)];
+		return candidates[Math.floor(this.#dependencies.random() * candidates.length)];
 	}
 
 	/** The partner did not deliver what it had announced. Forgets its announcement, so that another partner is asked. */
 	#fail(request: Request): void {
-		this.#journals.partners.get(request.link)?.heads.set(request.key, 0);
+		this.#dependencies.partners.get(request.link)?.heads.set(request.key, 0);
 		this.#requeue(request);
 	}
 
@@ -164,7 +170,7 @@ export class Fetcher {
 	/** Verifies and appends the batches that were requested on this link. Those that the fork detector requested go there; the rest are ignored. */
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
-		for (const batch of this.#journals.forkDetector.onResult(from, batches)) {
+		for (const batch of this.#dependencies.withoutForkAnswers(from, batches)) {
 			const request = this.#requests.get(batch.key);
 			if (request?.link !== from.link || batch.seq !== request.nextSeq) continue;
 			request.nextSeq++;
@@ -174,28 +180,28 @@ export class Fetcher {
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
 		const toVerify = expected.map(({ batch }) => batch);
-		this.#journals.verify(toVerify, (later, answers) => {
+		this.#dependencies.verify(toVerify, (later, answers) => {
 			for (const [index, { batch, request }] of expected.entries()) request.checked.set(batch.seq, { batch, verified: answers[index]! });
 			this.#onVerified(later, from, new Set(expected.map(({ request }) => request)));
 		});
 	}
 
 	#onVerified(now: number, { link }: Partner, requests: ReadonlySet<Request>): void {
-		const { announcer, dependencies } = this.#journals;
+		const { onJournalChanged, emit } = this.#dependencies;
 		// A request may have been abandoned while its signatures were checked.
 		const stillOpen = [...requests].filter((request) => this.#requests.get(request.key) === request);
 		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
 		this.#sendRequests(now);
-		for (const { journal } of appended) announcer.onJournalChanged(now, journal);
-		for (const { journal, batch } of appended) dependencies.emit({ type: "batch", journal, batch, link });
+		for (const { journal } of appended) onJournalChanged(now, journal);
+		for (const { journal, batch } of appended) emit({ type: "batch", journal, batch, link });
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
-		if (batches.length > 0) dependencies.emit({ type: "store", change: { batches }, isDurable: false });
+		if (batches.length > 0) emit({ type: "store", change: { batches }, isDurable: false });
 	}
 
 	/** Appends the checked batches of the request in order, and yields each. Closes the request after its last batch, or at one that cannot be appended. */
 	*#appendChecked(now: number, request: Request): Generator<Appended, void> {
 		const { key, link, checked, lastSeq } = request;
-		const { partners, table } = this.#journals;
+		const { partners, table } = this.#dependencies;
 		let seq = (table.find(key)?.seq ?? 0) + 1;
 		for (; checked.has(seq); seq++) {
 			const { batch, verified } = checked.get(seq)!;
@@ -213,14 +219,14 @@ export class Fetcher {
 	}
 
 	#reject(request: Request, seq: number, { isSignatureValid }: { readonly isSignatureValid: boolean }): void {
-		const { partners, forkDetector, dependencies } = this.#journals;
+		const { partners, investigateFork, emit } = this.#dependencies;
 		const { key, link } = request;
 		const partner = partners.get(link);
 		this.#fail(request);
 		// An honest node checks a batch before it forwards it, so the partner is to blame.
-		if (!isSignatureValid) dependencies.emit({ type: "bad-signature", link });
-		dependencies.emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
+		if (!isSignatureValid) emit({ type: "bad-signature", link });
+		emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
 		// A signed batch that does not continue the journal suggests a fork: the key may have signed a second version of the previous batch.
-		if (isSignatureValid && seq > 1 && partner !== undefined) forkDetector.investigate(partner, key, seq - 1);
+		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(partner, key, seq - 1);
 	}
 }

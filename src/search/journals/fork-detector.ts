@@ -3,26 +3,30 @@
 // hash for the last batch, or delivers a batch that does not continue the journal. It accepts a fork only after verifying both signatures.
 import { type Batch, batchText, byteLength } from "../batch.ts";
 import type { Fork, Partner } from "../shared/events.ts";
-import type { Journals } from "./journals.ts";
+import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /** Without a limit, false reports of forks could make a node read its whole database. */
 const MAX_REQUESTS_PER_LINK = 64;
 
-export class ForkDetector {
-	readonly #journals: Journals;
+interface Dependencies extends Pick<Common, "ask" | "emit" | "forks" | "onJournalChanged" | "partners" | "table" | "verify"> {
+	readonly stopFetching: (key: string) => void;
+}
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+export class ForkDetector {
+	readonly #dependencies: Dependencies;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	/** Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A link carries each request at most once. */
 	investigate(partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;
 		const { forkRequests } = partner;
-		if (this.#journals.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK) return;
+		if (this.#dependencies.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK) return;
 		forkRequests.set(request, true);
-		this.#journals.dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
+		this.#dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
 	}
 
 	/** Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which are for the fetcher. */
@@ -42,7 +46,7 @@ export class ForkDetector {
 
 	/** Returns false if no such request is pending on the link. */
 	#markAnswered({ link }: Partner, key: string, seq: number): boolean {
-		const forkRequests = this.#journals.partners.get(link)?.forkRequests;
+		const forkRequests = this.#dependencies.partners.get(link)?.forkRequests;
 		const request = `${key} ${seq}`;
 		const isPending = forkRequests?.get(request) === true;
 		if (isPending) forkRequests.set(request, false);
@@ -50,29 +54,29 @@ export class ForkDetector {
 	}
 
 	#compareWithStored(batch: Batch): void {
-		this.#journals.dependencies.ask({ type: "read-batches", wants: [[batch.key, batch.seq, 1]] }, (_now, { batches: [stored] }) => {
+		this.#dependencies.ask({ type: "read-batches", wants: [[batch.key, batch.seq, 1]] }, (_now, { batches: [stored] }) => {
 			if (stored !== undefined) this.#verifyFork(stored, batch);
 		});
 	}
 
 	/** Verifies both signatures, even that of a batch from the database, because a disk can corrupt it. */
 	#verifyFork(a: Batch, b: Batch): void {
-		if (a.key !== b.key || a.seq !== b.seq || this.#journals.forks.has(a.key) || batchText(a) === batchText(b)) return;
-		this.#journals.verify([a, b], (now, answers) => {
-			if (!answers.includes(null) && !this.#journals.forks.has(a.key)) this.#addFork(now, { key: a.key, batches: [a, b] });
+		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b)) return;
+		this.#dependencies.verify([a, b], (now, answers) => {
+			if (!answers.includes(null) && !this.#dependencies.forks.has(a.key)) this.#addFork(now, { key: a.key, batches: [a, b] });
 		});
 	}
 
 	#addFork(now: number, fork: Fork): void {
-		const { fetcher, forks, table, announcer, dependencies } = this.#journals;
-		fetcher.forget(fork.key);
+		const { stopFetching, forks, table, onJournalChanged, emit } = this.#dependencies;
+		stopFetching(fork.key);
 		const journal = table.admit(now, fork.key);
 		if (journal === undefined) return;
 		forks.set(fork.key, fork);
-		dependencies.emit({ type: "store", change: { forks: [fork] }, isDurable: false });
+		emit({ type: "store", change: { forks: [fork] }, isDurable: false });
 		table.addBytes(now, journal, forkBytes(fork));
-		announcer.onJournalChanged(now, journal);
-		dependencies.emit({ type: "forked", journal });
+		onJournalChanged(now, journal);
+		emit({ type: "forked", journal });
 	}
 }
 

@@ -4,8 +4,9 @@
 // This class connects the parts that do all this. It does not evaluate records: SharedSearch does, and reports back which keys it trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
-import type { Fork, Journal, PartDependencies, Partner, RestoredSearch, SharedOutput, VerifiedBatch } from "../shared/events.ts";
+import type { Fork, Journal, Partner, RestoredSearch, VerifiedBatch } from "../shared/events.ts";
 import { Announcer } from "./announcer.ts";
+import type { Common, JournalsDependencies } from "./dependencies.ts";
 import { Fetcher } from "./fetcher.ts";
 import { forkBytes, ForkDetector } from "./fork-detector.ts";
 import { JournalTable } from "./journal-table.ts";
@@ -14,38 +15,41 @@ import { Recovery } from "./recovery.ts";
 import { Server } from "./server.ts";
 import { Writer } from "./writer.ts";
 
-interface Dependencies extends Pick<PartDependencies, "ask" | "hash" | "random" | "sign" | "unixMs"> {
-	readonly emit: (output: JournalsOutput) => void;
-	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted before confirmed ones. */
-	readonly isConfirmed: (journal: Journal) => boolean;
-}
-
-/** SharedSearch passes a SharedOutput on to its caller, and handles the other three itself. */
-export type JournalsOutput =
-	| SharedOutput
-	/** A batch that arrived over this link was appended to its journal. */
-	| { readonly type: "batch"; readonly journal: Journal; readonly batch: Batch; readonly link: number }
-	| { readonly type: "forked"; readonly journal: Journal }
-	/** These journals were deleted to make room. Their numbers may now be given to other keys. */
-	| { readonly type: "deleted"; readonly journals: readonly Journal[] };
-
 export class Journals {
-	readonly dependencies: Dependencies;
+	readonly #dependencies: JournalsDependencies;
 	readonly table: JournalTable;
 	readonly partners: Partners;
 	/** The proof of each known fork, by key. */
 	readonly forks = new Map<string, Fork>();
-	readonly forkDetector = new ForkDetector(this);
-	readonly writer = new Writer(this);
-	readonly announcer = new Announcer(this);
-	readonly fetcher = new Fetcher(this);
-	readonly server = new Server(this);
-	readonly recovery = new Recovery(this);
+	readonly forkDetector: ForkDetector;
+	readonly writer: Writer;
+	readonly announcer: Announcer;
+	readonly fetcher: Fetcher;
+	readonly server: Server;
+	readonly recovery: Recovery;
 
-	constructor(ownKey: string, dependencies: Dependencies) {
-		this.dependencies = dependencies;
+	constructor(ownKey: string, dependencies: JournalsDependencies) {
+		this.#dependencies = dependencies;
 		this.table = new JournalTable(ownKey);
 		this.partners = new Partners(this.table);
+		const common: Common = {
+			...dependencies,
+			table: this.table,
+			partners: this.partners,
+			forks: this.forks,
+			verify: (batches, onVerified) => this.#verify(batches, onVerified),
+			onJournalChanged: (now, journal) => this.announcer.onJournalChanged(now, journal),
+		};
+		this.announcer = new Announcer(common);
+		this.server = new Server(common);
+		this.forkDetector = new ForkDetector({ ...common, stopFetching: (key) => this.fetcher.forget(key) });
+		this.fetcher = new Fetcher({
+			...common,
+			withoutForkAnswers: (from, batches) => this.forkDetector.onResult(from, batches),
+			investigateFork: (partner, key, seq) => this.forkDetector.investigate(partner, key, seq),
+		});
+		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
+		this.recovery = new Recovery({ ...common, onRecovered: (now) => this.writer.write(now) });
 	}
 
 	/** Whether this node can no longer use its key, because its journal has forked, has a wrong result, or was lost and no peer could be asked for it. */
@@ -140,8 +144,8 @@ export class Journals {
 	}
 
 	/** Verifies signatures, and makes room for the batches. An oversized batch counts as invalid, because the two batches of a fork must fit on one line. */
-	verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
-		this.dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {
+	#verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
+		this.#dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {
 			const bytes = answers.reduce((sum, answer) => sum + (answer?.bytes ?? 0), 0);
 			this.#makeRoom(answers.length, bytes);
 			const withoutOversized = answers.map((answer) => (answer !== null && answer.bytes > MAX_BATCH_BYTES ? null : answer));
@@ -151,7 +155,7 @@ export class Journals {
 
 	/** Deletes journals if there is no room for this many new keys or bytes. */
 	#makeRoom(newKeys: number, newBytes: number): void {
-		const journals = this.table.chooseEvictions(newKeys, newBytes, this.dependencies.isConfirmed);
+		const journals = this.table.chooseEvictions(newKeys, newBytes, this.#dependencies.isConfirmed);
 		if (journals.length === 0) return;
 		for (const journal of journals) {
 			this.fetcher.forget(journal.key);
@@ -159,7 +163,7 @@ export class Journals {
 			this.announcer.forget(journal);
 			this.table.delete(journal);
 		}
-		this.dependencies.emit({ type: "deleted", journals });
-		this.dependencies.emit({ type: "store", change: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });
+		this.#dependencies.emit({ type: "deleted", journals });
+		this.#dependencies.emit({ type: "store", change: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });
 	}
 }

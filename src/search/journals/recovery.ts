@@ -2,7 +2,7 @@
 // no longer has. If it signed another batch with one of their numbers, that would count as a fork, and nobody would trust its key again. So the node
 // signs no batch until it has fetched its journal back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
-import type { Journals } from "./journals.ts";
+import type { Common } from "./dependencies.ts";
 
 /** The journal counts as complete after this long without a new batch. Waiting for an announced batch restarts the period. */
 const QUIET_PERIOD_MS = 15_000;
@@ -12,8 +12,13 @@ const POLL_INTERVAL_MS = 1_000;
 /** How long to wait for the first peer. A peer that is still redialling this node over TCP waits up to about 30 s between dials. */
 const FIRST_PEER_TIMEOUT_MS = 40_000;
 
+interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {
+	/** The node may sign batches again. */
+	readonly onRecovered: (now: number) => void;
+}
+
 export class Recovery {
-	readonly #journals: Journals;
+	readonly #dependencies: Dependencies;
 	/** Whether batches may be missing at the end of this node's journal. */
 	isNeeded = false;
 	/** Whether the key was given up because no peer answered. */
@@ -25,8 +30,8 @@ export class Recovery {
 	#grewAt = 0;
 	timerAt = Number.POSITIVE_INFINITY;
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	start(now: number): void {
@@ -41,12 +46,12 @@ export class Recovery {
 	}
 
 	onTimer(now: number): void {
-		const { table, partners, writer, dependencies } = this.#journals;
+		const { table, partners, onRecovered, emit } = this.#dependencies;
 		const { key, seq } = table.own;
 		if (this.#quietSince === null) {
 			this.timerAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
-			return dependencies.emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
+			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.timerAt = now + POLL_INTERVAL_MS;
 		if (seq !== this.#lastSeq) this.#quietSince = this.#grewAt = now;
@@ -56,8 +61,8 @@ export class Recovery {
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;
 		this.timerAt = Number.POSITIVE_INFINITY;
-		dependencies.emit({ type: "store", change: { isJournalRecovered: true }, isDurable: false });
-		if (seq > 0) dependencies.emit(event("journal-recovered", { seq }));
-		writer.write(now);
+		emit({ type: "store", change: { isJournalRecovered: true }, isDurable: false });
+		if (seq > 0) emit(event("journal-recovered", { seq }));
+		onRecovered(now);
 	}
 }

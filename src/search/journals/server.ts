@@ -4,8 +4,8 @@
 import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
 import type { BatchesRead, Partner } from "../shared/events.ts";
+import type { Common } from "./dependencies.ts";
 import { forkBytes } from "./fork-detector.ts";
-import type { Journals } from "./journals.ts";
 
 /** The sustained rate for all partners together. Sending at this rate takes an eighth of one processor core. */
 const BYTES_PER_MS = 2_000;
@@ -18,8 +18,10 @@ interface Requests {
 	readonly pieces: readonly ProofPiece[];
 }
 
+type Dependencies = Pick<Common, "ask" | "emit" | "forks" | "partners" | "table">;
+
 export class Server {
-	readonly #journals: Journals;
+	readonly #dependencies: Dependencies;
 	/** The requests of each link, in the order in which the links are served. */
 	readonly #queue = new Map<number, Requests>();
 	/** Links that are still sending their last answer. */
@@ -31,13 +33,13 @@ export class Server {
 	/** When the rate limit allows the next answer; infinity if no request is waiting for it. */
 	timerAt = Number.POSITIVE_INFINITY;
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	/** Queues the requests that this node can answer. If the link has too many, the new ones are dropped: the partner will ask again, or ask another node. */
 	onWant(now: number, from: Partner, newWants: readonly Want[]): void {
-		const { table, forks } = this.#journals;
+		const { table, forks } = this.#dependencies;
 		const requests = this.#requestsOf(from);
 		// Batch number 0 stands for the proof of a fork.
 		const available = newWants.filter(([key, seq]) => (seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0)));
@@ -87,7 +89,7 @@ export class Server {
 
 	/** Answers with at most one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. Queues the rest again. */
 	#answer(now: number, { to, wants, pieces }: Requests): void {
-		const { dependencies, forks } = this.#journals;
+		const { ask, forks } = this.#dependencies;
 		const forkWant = wants.find(([, seq]) => seq === 0);
 		if (forkWant !== undefined) {
 			this.#enqueue({ to, wants: wants.filter((want) => want !== forkWant), pieces });
@@ -98,17 +100,17 @@ export class Server {
 		this.#isReading = true;
 		if (wants.length > 0) {
 			this.#enqueue({ to, wants: [], pieces });
-			dependencies.ask({ type: "read-batches", wants }, (later, read) => this.#onBatchesRead(later, to, read));
+			ask({ type: "read-batches", wants }, (later, read) => this.#onBatchesRead(later, to, read));
 		} else {
 			const { hash, at } = pieces[0]!;
 			this.#enqueue({ to, wants, pieces: pieces.slice(1) });
-			dependencies.ask({ type: "read-piece", hash, at }, (later, { bytes }) => this.#onPieceRead(later, to, { hash, at, bytes }));
+			ask({ type: "read-piece", hash, at }, (later, { bytes }) => this.#onPieceRead(later, to, { hash, at, bytes }));
 		}
 	}
 
 	#onBatchesRead(now: number, to: Partner, { batches, bytes, remaining }: BatchesRead): void {
 		this.#isReading = false;
-		const partner = this.#journals.partners.get(to.link);
+		const partner = this.#dependencies.partners.get(to.link);
 		if (partner !== undefined) {
 			const requests = this.#requestsOf(to);
 			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
@@ -120,14 +122,14 @@ export class Server {
 
 	#onPieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
 		this.#isReading = false;
-		if (this.#journals.partners.get(to.link) !== undefined) this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
+		if (this.#dependencies.partners.get(to.link) !== undefined) this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
 		this.serve(now);
 	}
 
 	#send(now: number, to: Partner, payload: JournalsPayload, bytes: number): void {
 		this.#bucketEmptyAt = Math.max(this.#bucketEmptyAt, now) + bytes / BYTES_PER_MS;
 		this.#busyLinks.add(to.link);
-		this.#journals.dependencies.emit({ type: "send", to: [to], payload });
-		this.#journals.dependencies.emit({ type: "await-drain", link: to.link });
+		this.#dependencies.emit({ type: "send", to: [to], payload });
+		this.#dependencies.emit({ type: "await-drain", link: to.link });
 	}
 }

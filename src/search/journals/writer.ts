@@ -5,15 +5,19 @@ import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from ".
 import { BATCH_INTERVAL_MS } from "../limits.ts";
 import type { WireRecord } from "../record.ts";
 import { event } from "../shared/events.ts";
-import type { Journals } from "./journals.ts";
+import type { Common } from "./dependencies.ts";
 
 /** The first batch is written sooner, because other nodes cannot begin to trust the key until they have results to check. */
 const FIRST_BATCH_DELAY_MS = 1_000;
 /** An upper bound for the size of a batch without its records. */
 const BATCH_OVERHEAD_BYTES = 400;
 
+interface Dependencies extends Pick<Common, "emit" | "forks" | "hash" | "onJournalChanged" | "sign" | "table" | "unixMs"> {
+	readonly isRecovering: () => boolean;
+}
+
 export class Writer {
-	readonly #journals: Journals;
+	readonly #dependencies: Dependencies;
 	/** The records that are not in a batch yet. */
 	#pending: WireRecord[] = [];
 	/** At least this many of the pending records are in the database's list of unwritten records. */
@@ -23,8 +27,8 @@ export class Writer {
 	/** When the next batch is due. */
 	timerAt = Number.POSITIVE_INFINITY;
 
-	constructor(journals: Journals) {
-		this.#journals = journals;
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	get pendingCount(): number {
@@ -41,7 +45,7 @@ export class Writer {
 	/** If no other result is expected while the record would wait, the batch is due at once: waiting would only risk losing the record. */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
 		this.#pending.push(record);
-		const delayMs = this.#journals.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
+		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
 		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
@@ -55,28 +59,28 @@ export class Writer {
 
 	/** No batch may be signed while the journal is being recovered from peers, or after it has forked or been retired. */
 	get #isBlocked(): boolean {
-		const { recovery, forks, table } = this.#journals;
-		return recovery.isNeeded || this.isRetired || forks.has(table.own.key);
+		const { isRecovering, forks, table } = this.#dependencies;
+		return isRecovering() || this.isRetired || forks.has(table.own.key);
 	}
 
 	/** Writes one batch of the pending records, if there are any. While that is blocked, saves them instead. */
 	write(now: number): void {
 		if (this.#pending.length === 0) return;
 		if (this.#isBlocked) return this.#savePending();
-		const { table, announcer, dependencies } = this.#journals;
+		const { table, onJournalChanged, emit, hash, sign, unixMs } = this.#dependencies;
 		const { own } = table;
 		const records = this.#pending.splice(0, countFitting(this.#pending));
-		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(dependencies.unixMs(now) / 1_000), records };
+		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(unixMs(now) / 1_000), records };
 		const text = batchText(unsigned);
-		const hashed = { batch: { ...unsigned, sig: dependencies.sign(text) }, hash: dependencies.hash(text) };
+		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
 		// If the database has a list of unwritten records, the same transaction removes the written ones from it.
 		const unwritten = this.#savedCount > 0 ? { unwritten: [...this.#pending] } : {};
 		this.#savedCount = Math.min(this.#savedCount, this.#pending.length);
-		dependencies.emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
-		dependencies.emit(event("page-written", { seq: unsigned.seq, records: records.length }));
-		announcer.onJournalChanged(now, own);
+		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
+		emit(event("page-written", { seq: unsigned.seq, records: records.length }));
+		onJournalChanged(now, own);
 	}
 
 	/** Stores the pending records unsigned, so that they survive a restart. The node may then write them under a new key. */
@@ -84,7 +88,7 @@ export class Writer {
 		this.timerAt = Number.POSITIVE_INFINITY;
 		if (this.#savedCount === this.#pending.length) return;
 		this.#savedCount = this.#pending.length;
-		this.#journals.dependencies.emit({ type: "store", change: { unwritten: [...this.#pending] }, isDurable: true });
+		this.#dependencies.emit({ type: "store", change: { unwritten: [...this.#pending] }, isDurable: true });
 	}
 }
 

@@ -2,9 +2,9 @@
 // that a restart needs and that does not follow from the journals. It is stored as one JSON value
 // whenever it has changed.
 import type { BegunTests } from "./begun-tests.ts";
-import type { PartDependencies } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Mistakes } from "./mistakes.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { Proofs } from "./proofs.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 

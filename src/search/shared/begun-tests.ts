@@ -9,9 +9,10 @@
 import { weight } from "../blocks.ts";
 import { DAY_MS, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { reservationToWire } from "../notices.ts";
-import { event, type PartDependencies, type SavedTest } from "./events.ts";
+import { event, type SavedTest } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { Reservation, Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 import type { BegunTest, Test } from "./stored-agenda.ts";

@@ -7,7 +7,7 @@
 // untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks.
 import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import { type ResultRecord, claimsPrime } from "../record.ts";
-import type { PartDependencies } from "./events.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
 import type { Trust } from "./trust.ts";
 

@@ -3,7 +3,6 @@
 // append-only log that consists of numbered batches. Some stored or logged names use older words: "cell" for block and "page" for batch.
 import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
-import type { Journals } from "../journals/journals.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
 import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
@@ -37,22 +36,6 @@ export interface SharedSearchDependencies {
 	readonly isListedComposite?: (exponent: number) => boolean;
 	/** How far Unix time is ahead of the `now` of the inputs, which stands still while the machine is suspended. Default: 0. */
 	readonly clockLagMs?: () => number;
-}
-
-/** What SharedSearch passes to its parts. */
-export interface PartDependencies extends SharedSearchDependencies {
-	readonly options: SharedSearchOptions;
-	readonly emit: (output: SharedOutput) => void;
-	readonly ask: Ask;
-	readonly journals: Journals;
-	/** Converts a time of this node to Unix milliseconds, in which journals state their times. */
-	readonly unixMs: (time: number) => number;
-	/** Whether this node has been receiving messages without interruption for at least this long. */
-	readonly hasBeenOnline: (now: number, forMs: number) => boolean;
-	/** The numbers of the other keys that currently hold leases. */
-	readonly activeKeys: () => Iterable<number>;
-	/** An estimate of how many of these keys are trusted. */
-	readonly activeTrustedCount: () => number;
 }
 
 // Journals and partners

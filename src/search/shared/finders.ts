@@ -7,8 +7,9 @@ import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
 import { LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, claimsPrime, type WireRecord } from "../record.ts";
-import type { Journal, PartDependencies } from "./events.ts";
+import type { Journal } from "./events.ts";
 import type { Leases } from "./leases.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals"> {

@@ -5,10 +5,10 @@
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { MIN_LEASE_SECONDS } from "../limits.ts";
-import type { PartDependencies } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { ENDGAME_POSTPONE_MS } from "./postponed.ts";
 import type { Reservations } from "./reservations.ts";
 

@@ -5,9 +5,10 @@ import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 import { Throttle } from "../throttle.ts";
-import type { Journal, PartDependencies, Partner } from "./events.ts";
+import type { Journal, Partner } from "./events.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "journals" | "random"> {

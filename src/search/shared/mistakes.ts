@@ -7,8 +7,9 @@
 // computations contradict each other, or if a number that it called prime has a factor.
 import { DAY_MS } from "../limits.ts";
 import { resultsIn, type WireRecord } from "../record.ts";
-import { event, type PartDependencies } from "./events.ts";
+import { event } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { Mistake } from "./stored-agenda.ts";
 import { OWN } from "./trust.ts";
 

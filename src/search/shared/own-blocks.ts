@@ -4,7 +4,7 @@ import { blockOf } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
 import { leaseText, type SignedLease } from "../payloads.ts";
-import type { PartDependencies } from "./events.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign"> {

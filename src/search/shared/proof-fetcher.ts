@@ -6,7 +6,8 @@
 import type { Journals } from "../journals/journals.ts";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../limits.ts";
 import { base64Length, type ProofPiece, type PublishedProof } from "../payloads.ts";
-import type { PartDependencies, PartialDownload, Partner } from "./events.ts";
+import type { PartialDownload, Partner } from "./events.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 
 /** A partner that sends more slowly is replaced. A connection this slow is not good enough for taking part in the search. */
 const MIN_BYTES_PER_MS = 16;

@@ -5,8 +5,8 @@ import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import { proofIn, type PublishedProof } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
-import type { PartDependencies } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { OfferedProof } from "./proof-turns.ts";
 import { OWN } from "./trust.ts";
 

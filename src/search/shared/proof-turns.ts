@@ -11,8 +11,9 @@ import { BATCH_INTERVAL_MS } from "../limits.ts";
 import { type Notice, turnIn, turnToWire } from "../notices.ts";
 import type { PublishedProof } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
-import type { Journal, PartDependencies } from "./events.ts";
+import type { Journal } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeKeys" | "journals" | "secondsPerTest" | "unixMs"> {

@@ -9,8 +9,9 @@
 import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import type { Proof } from "../payloads.ts";
-import type { Journal, PartDependencies, PartialDownload, ProofVerdict } from "./events.ts";
+import type { Journal, PartialDownload, ProofVerdict } from "./events.ts";
 import type { Consequences, Evidence } from "./evidence.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";
 import { ProofTurns, QUICK_TURN_MS } from "./proof-turns.ts";

@@ -9,8 +9,8 @@ import { dropOldest } from "../../common/drop-oldest.ts";
 import { blockOf } from "../blocks.ts";
 import { DAY_MS, MAX_BLOCKS_PER_LEASE } from "../limits.ts";
 import { type Notice, reservationIn } from "../notices.ts";
-import type { PartDependencies } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {

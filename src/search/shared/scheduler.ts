@@ -9,12 +9,13 @@ import { LEASE_PROPAGATION_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEAS
 import type { SignedLease } from "../payloads.ts";
 import { BegunTests } from "./begun-tests.ts";
 import { type ConflictDependencies, resolveConflicts } from "./conflicts.ts";
-import { event, type Journal, type PartDependencies, type StoredLease } from "./events.ts";
+import { event, type Journal, type StoredLease } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import { chooseAtRandom, chooseBlocks, type FreeBlock, FreeBlocks, secondsPerBlock } from "./free-blocks.ts";
 import { LeaseGossip } from "./lease-gossip.ts";
 import { Leases } from "./leases.ts";
 import { OwnBlocks } from "./own-blocks.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 

@@ -9,7 +9,8 @@ import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
-import { Journals, type JournalsOutput } from "../journals/journals.ts";
+import type { JournalsOutput } from "../journals/dependencies.ts";
+import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice, type Notice } from "../notices.ts";
@@ -20,7 +21,6 @@ import {
 	type Ask,
 	event,
 	type Journal,
-	type PartDependencies,
 	type PartialDownload,
 	type Partner,
 	type RestoredSearch,
@@ -33,6 +33,7 @@ import {
 import { type Consequences, Evidence } from "./evidence.ts";
 import { Finders } from "./finders.ts";
 import { Mistakes } from "./mistakes.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import { Proofs } from "./proofs.ts";
 import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -60,7 +61,7 @@ export class SharedSearch {
 	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers tests them itself, and publishes no results. */
 	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
-	readonly #termination = new Termination(this);
+	readonly #termination: Termination;
 	/** What earlier runs have left. Set from the input "start" until "loaded". */
 	#restored: (RestoredSearch & { readonly notices: [key: string, Notice][]; downloads: readonly PartialDownload[] }) | null = null;
 	#isLoaded = false;
@@ -115,6 +116,13 @@ export class SharedSearch {
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
 			this.#smallDoneUpTo = exponent;
 			this.evidence.knowledge.setSmallResult(exponent, isPrime);
+		});
+		this.#termination = new Termination({
+			...common,
+			isRangeResolved: () => this.small.isDone && this.evidence.knowledge.frontier === null,
+			isConfirmingPrime: () => this.scheduler.begun.isConfirmingPrime && this.tests.size > 0,
+			isAnybodyBusy: (now) => this.tests.size > 0 || this.proofs.isBusy(now) || this.scheduler.leases.active.size > 0,
+			releaseFinishedBlocks: (now) => this.scheduler.own.releaseFinished(now),
 		});
 	}
 

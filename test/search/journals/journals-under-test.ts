@@ -1,7 +1,8 @@
 // Runs the journals of a node in virtual time, with fake partners that the test controls. There is no cryptography: all signatures are valid, and the hash of a
 // batch contains its key and number.
+import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
-import { Journals, type JournalsOutput } from "../../../src/search/journals/journals.ts";
+import { Journals } from "../../../src/search/journals/journals.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import type { Ask, Partner } from "../../../src/search/shared/events.ts";
 

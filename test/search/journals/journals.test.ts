@@ -1,8 +1,8 @@
 // Tests which batches of other keys a node accepts, and what it announces.
 import { expect, it } from "vitest";
-import type { JournalsOutput } from "../../../src/search/journals/journals.ts";
 import { HAVE_RATE } from "../../../src/protocol/limits.ts";
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
+import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import { JournalsUnderTest, batchOf, messagesIn } from "./journals-under-test.ts";
 
 it("a new batch is stored and announced to the partners that have not announced it themselves", () => {

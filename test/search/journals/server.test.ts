@@ -1,8 +1,9 @@
 // Tests that partners are served in turn, each as fast as it receives, and all together at a limited rate. There is no database: all requested batches
 // exist and have the same size.
 import { expect, it } from "vitest";
+import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import type { Want } from "../../../src/search/payloads.ts";
-import { Journals, type JournalsOutput } from "../../../src/search/journals/journals.ts";
+import { Journals } from "../../../src/search/journals/journals.ts";
 import { MAX_BATCHES_PER_WANT, MAX_WANTS_PER_MESSAGE } from "../../../src/search/limits.ts";
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
 import type { BatchesRead } from "../../../src/search/shared/events.ts";

@@ -1,0 +1,36 @@
+// What the parts of the journals (announcer, fetcher, server, writer, ...) share: three tables, and
+// the functions through which they reach the rest of the search. Each part picks what it needs, and
+// names in its own file the few functions that it needs from other parts.
+import type { Batch } from "../batch.ts";
+import type { Ask, Fork, Journal, SharedOutput, SharedSearchDependencies, VerifiedBatch } from "../shared/events.ts";
+import type { JournalTable } from "./journal-table.ts";
+import type { Partners } from "./partners.ts";
+
+export interface JournalsDependencies extends Pick<SharedSearchDependencies, "hash" | "random" | "sign"> {
+	readonly emit: (output: JournalsOutput) => void;
+	readonly ask: Ask;
+	/** Converts a time of this node to Unix milliseconds. */
+	readonly unixMs: (time: number) => number;
+	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted before confirmed ones. */
+	readonly isConfirmed: (journal: Journal) => boolean;
+}
+
+export interface Common extends JournalsDependencies {
+	readonly table: JournalTable;
+	readonly partners: Partners;
+	/** The proof of each known fork, by key. */
+	readonly forks: Map<string, Fork>;
+	/** Verifies the signatures of batches, and makes room for them. */
+	readonly verify: (batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void) => void;
+	/** Has a journal announced, because it has grown or is forked. */
+	readonly onJournalChanged: (now: number, journal: Journal) => void;
+}
+
+/** SharedSearch passes a SharedOutput on to its caller, and handles the other three itself. */
+export type JournalsOutput =
+	| SharedOutput
+	/** A batch that arrived over this link was appended to its journal. */
+	| { readonly type: "batch"; readonly journal: Journal; readonly batch: Batch; readonly link: number }
+	| { readonly type: "forked"; readonly journal: Journal }
+	/** These journals were deleted to make room. Their numbers may now be given to other keys. */
+	| { readonly type: "deleted"; readonly journals: readonly Journal[] };

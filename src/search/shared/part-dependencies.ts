@@ -1,0 +1,19 @@
+// What the parts of the shared search have in common. Each part picks the few fields that it needs.
+import type { Journals } from "../journals/journals.ts";
+import type { Ask, SharedOutput, SharedSearchDependencies, SharedSearchOptions } from "./events.ts";
+
+/** What SharedSearch passes to its parts. */
+export interface PartDependencies extends SharedSearchDependencies {
+	readonly options: SharedSearchOptions;
+	readonly emit: (output: SharedOutput) => void;
+	readonly ask: Ask;
+	readonly journals: Journals;
+	/** Converts a time of this node to Unix milliseconds, in which journals state their times. */
+	readonly unixMs: (time: number) => number;
+	/** Whether this node has been receiving messages without interruption for at least this long. */
+	readonly hasBeenOnline: (now: number, forMs: number) => boolean;
+	/** The numbers of the other keys that currently hold leases. */
+	readonly activeKeys: () => Iterable<number>;
+	/** An estimate of how many of these keys are trusted. */
+	readonly activeTrustedCount: () => number;
+}

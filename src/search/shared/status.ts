@@ -1,0 +1,69 @@
+// A snapshot of the shared search as plain data, for the node's reports. Inside the search a key is
+// represented by a small number; here it is the key itself.
+import type { Block } from "../blocks.ts";
+import type { SharedSearch } from "./shared-search.ts";
+import { OWN } from "./trust.ts";
+
+const MAX_GAPS = 5;
+
+export interface SharedStatus {
+	/** The lowest exponent that is not resolved, and the highest that is; null if there is none. */
+	readonly frontier: number | null;
+	readonly highest: number | null;
+	/** The lowest ranges of exponents that are not resolved. */
+	readonly gaps: readonly Block[];
+	readonly journals: number;
+	readonly records: number;
+	/** This node's lease first, if it has one, then the others by their lowest block. */
+	readonly leases: readonly { readonly key: string; readonly blocks: readonly number[]; readonly until: number }[];
+	/** The long tests that keys have begun, by ascending exponent. `done` is from 0 to 1. */
+	readonly reservations: readonly { readonly exponent: number; readonly key: string; readonly done: number; readonly lastSeenAt: number }[];
+	/** This node's key, and those that have a journal here, were rejected, or hold a lease. */
+	readonly keys: readonly KeyStatus[];
+}
+
+export interface KeyStatus {
+	readonly key: string;
+	readonly trust: "own" | "forked" | "rejected" | "untrusted" | "trusted";
+	readonly batches: number;
+	readonly records: number;
+	/** For an untrusted key: how many of its results are confirmed. */
+	readonly confirmed: number;
+}
+
+export function sharedStatus(search: SharedSearch, now: number): SharedStatus {
+	const { scheduler, journals } = search;
+	const { knowledge, trust } = search.evidence;
+	const keyOf = (number: number): string => journals.table.get(number).key;
+	const ownLease = { key: OWN, blocks: scheduler.own.blocks, until: scheduler.own.until };
+	const otherLeases = scheduler.leases.held().toSorted((a, b) => a.blocks[0]! - b.blocks[0]!);
+	const leases = ownLease.blocks.length === 0 ? otherLeases : [ownLease, ...otherLeases];
+	const publishers = journals.table.all().map(({ number }) => number);
+	const keyNumbers = new Set([OWN, ...publishers, ...trust.rejectedKeys, ...scheduler.leases.active]);
+	return {
+		frontier: knowledge.frontier,
+		highest: knowledge.highest,
+		gaps: knowledge.gaps(MAX_GAPS),
+		journals: publishers.length,
+		records: knowledge.size.records,
+		leases: leases.map(({ key, blocks, until }) => ({ key: keyOf(key), blocks: [...blocks], until })),
+		reservations: scheduler.reservations
+			.list(now)
+			.map(({ exponent, key, done, lastSeenAt }) => ({ exponent, key: keyOf(key), done, lastSeenAt })),
+		keys: [...keyNumbers].toSorted((a, b) => a - b).map((number) => keyStatus(search, number)),
+	};
+}
+
+function keyStatus(search: SharedSearch, number: number): KeyStatus {
+	const { key, seq } = search.journals.table.get(number);
+	const trust = trustOf(search, number);
+	const confirmed = trust === "untrusted" ? search.evidence.trust.confirmed(number) : 0;
+	return { key, trust, batches: seq, records: search.evidence.knowledge.table.countOf(number), confirmed };
+}
+
+function trustOf({ journals, evidence }: SharedSearch, number: number): KeyStatus["trust"] {
+	if (number === OWN) return "own";
+	if (journals.forks.has(journals.table.get(number).key)) return "forked";
+	if (evidence.trust.isRejected(number)) return "rejected";
+	return evidence.trust.isTrusted(number) ? "trusted" : "untrusted";
+}
