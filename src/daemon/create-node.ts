@@ -132,7 +132,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		config,
 		key: identity.publicKey,
 		feed,
-		unpublishedRecords: () => core.shared?.journals.writer.pendingCount ?? null,
+		unpublishedRecords: () => core.unpublishedRecords,
 		isResolved: (exponent) => core.isResolved(exponent),
 		onFailure: (error) => logFailure("ledger", { ledger: error.message }),
 	});

@@ -20,7 +20,7 @@ import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
 import type { DaemonLog } from "./reports/log.ts";
 import { LOG_LINES } from "./reports/log-lines.ts";
-import { createControl, createView, searchedAbove } from "./reports/node-state.ts";
+import { createControl, createView } from "./reports/node-state.ts";
 import { createProgressLog } from "./reports/progress-log.ts";
 import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
@@ -106,7 +106,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
-	if (core.shared !== null) {
+	if (config.search === "shared") {
 		const saves = await resources.searchEngine.savedTests();
 		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}
@@ -126,9 +126,9 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS, timers),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.shared?.needsNewKey === true, 0, timers),
+		keySpent: () => waitUntil(() => core.needsNewKey, 0, timers),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
-		gaveUp: () => waitUntil(() => core.shared?.mistakes.hasGivenUp === true, 0, timers),
+		gaveUp: () => waitUntil(() => core.hasGivenUp, 0, timers),
 		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
 		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
 			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks the cluster to test the primes that peers announce.
@@ -163,13 +163,13 @@ function maintain(
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved, unless they are checks that will continue.
 	for (const engine of engines)
 		engine
-			.removeSupersededSaves((exponent) => core.isResolved(exponent) && core.shared?.scheduler.begun.has(exponent) !== true)
+			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
-	database.write({ peers: core.node.links.addressBook.addressesToStore() }, { durable: false }).catch(() => {});
+	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
 	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
-	logProgress({ now: clock.now(), above: searchedAbove(core), ...work });
+	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });
 }
 
 /** Polls the condition, and resolves once it has been true at every poll for `durationMs`. Adds its timer to `timers`. */

@@ -4,23 +4,32 @@
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
 import type { SoloSearch, SoloInput } from "../search/alone.ts";
+import type { Column } from "../search/knowledge/exponent-states.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
-import type { Input, Output } from "./events.ts";
+import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
+import type { Input, Output, RestoredCore } from "./events.ts";
+import { type CoreStatus, protocolStatus } from "./status.ts";
+
+/** At most one search is set. Without any, the node only verifies and forwards what others find. */
+export interface CoreParts {
+	readonly node: Node;
+	readonly alone?: SoloSearch;
+	readonly shared?: SharedSearch;
+}
 
 export class Core {
-	readonly node: Node;
-	/** At most one of these is set: the node searches either on its own or together with its peers. */
-	readonly alone: SoloSearch | null;
-	readonly shared: SharedSearch | null;
+	readonly #node: Node;
+	readonly #alone: SoloSearch | null;
+	readonly #shared: SharedSearch | null;
 	#outputs: Output[] = [];
 
-	/** Without a search, the node only verifies and forwards what others find. create-core.ts builds a core with a search. */
-	constructor(node: Node, search: { readonly alone?: SoloSearch; readonly shared?: SharedSearch } = {}) {
-		this.node = node;
-		this.alone = search.alone ?? null;
-		this.shared = search.shared ?? null;
+	/** create-core.ts builds the parts of a node that searches. */
+	constructor({ node, alone, shared }: CoreParts) {
+		this.#node = node;
+		this.#alone = alone ?? null;
+		this.#shared = shared ?? null;
 	}
 
 	handle(now: number, input: Input): Output[] {
@@ -31,17 +40,63 @@ export class Core {
 
 	/** When the caller must send the next "timer" input. */
 	timerAt(): number {
-		return this.node.base.awake ? Math.min(this.node.timerAt(), this.shared?.timerAt() ?? Infinity) : Infinity;
+		return this.#node.base.awake ? Math.min(this.#node.timerAt(), this.#shared?.timerAt() ?? Infinity) : Infinity;
+	}
+
+	status(): CoreStatus {
+		const frontier = this.#shared?.isSearching === true ? this.#shared.evidence.knowledge.frontier : null;
+		const searchedAbove = this.#alone?.above ?? (frontier === null ? null : frontier - 1);
+		return { ...protocolStatus(this.#node), searchedAbove, checksDone: this.#shared?.tests.checksDone ?? 0 };
+	}
+
+	/** Null unless the search is shared. It takes time in proportion to the number of keys. */
+	sharedStatus(now: number): SharedStatus | null {
+		return this.#shared && sharedStatus(this.#shared, now);
+	}
+
+	/** For each interval between these ascending bounds: how many of its exponents the shared search has in each state. */
+	countStates(bounds: readonly number[]): Column[] {
+		return this.#shared?.evidence.knowledge.states.strip(bounds) ?? [];
+	}
+
+	/** The addresses that help to find peers after a restart. */
+	addressesToStore(): RestoredCore["node"]["peers"] {
+		return this.#node.links.addressBook.addressesToStore();
+	}
+
+	/** Whether the node can no longer sign with its key, and has to be started again with a new one. */
+	get needsNewKey(): boolean {
+		return this.#shared?.needsNewKey === true;
+	}
+
+	/** Whether the node has stopped searching, because it has computed too many wrong results. */
+	get hasGivenUp(): boolean {
+		return this.#shared?.mistakes.hasGivenUp === true;
+	}
+
+	/** The records that wait to be signed; null unless the search is shared. */
+	get unpublishedRecords(): number | null {
+		return this.#shared?.journals.writer.pendingCount ?? null;
+	}
+
+	/** Whether the running test of this exponent repeats one of another node. */
+	isCheck(exponent: number): boolean {
+		return this.#shared?.tests.isCheck(exponent) === true;
+	}
+
+	/** Whether the save files of this exponent will not be used again. A check continues although its exponent is resolved. */
+	isSuperseded(exponent: number): boolean {
+		return this.isResolved(exponent) && this.#shared?.scheduler.begun.has(exponent) !== true;
 	}
 
 	/** Whether the search range is finished and the node may exit. In a shared search it first waits a while for its peers to receive its results. */
 	get isDone(): boolean {
-		return this.shared?.isDone ?? this.alone?.isDone ?? false;
+		return this.#shared?.isDone ?? this.#alone?.isDone ?? false;
 	}
 
 	/** Whether the exponent is known to need no further test. A node that searches alone knows this only while its search is running. */
 	isResolved(exponent: number): boolean {
-		return this.shared?.evidence.isResolved(exponent) ?? exponent <= (this.alone?.above ?? 0);
+		return this.#shared?.evidence.isResolved(exponent) ?? exponent <= (this.#alone?.above ?? 0);
 	}
 
 	#dispatch(now: number, input: Input): void {
@@ -52,7 +107,7 @@ export class Core {
 				return;
 			case "timer":
 				this.#toNode(now, input);
-				return this.node.base.awake ? this.#toSearch(now, input) : undefined;
+				return this.#node.base.awake ? this.#toSearch(now, input) : undefined;
 			case "opened":
 			case "received":
 			case "closed":
@@ -73,7 +128,7 @@ export class Core {
 	}
 
 	#toNode(now: number, input: NodeInput): void {
-		for (const output of this.node.handle(now, input))
+		for (const output of this.#node.handle(now, input))
 			switch (output.type) {
 				case "search":
 				case "stop-search":
@@ -89,27 +144,27 @@ export class Core {
 				default:
 					// The search needs to know which primes were announced, to work out who found them.
 					if (output.type === "message-received" && output.message.msg_type === "PRIME")
-						this.shared?.finders.onPrimeClaimed(now, output.message.data);
+						this.#shared?.finders.onPrimeClaimed(now, output.message.data);
 					this.#outputs.push(output);
 			}
 	}
 
 	#toSearch(now: number, input: SharedInput | SoloInput): void {
-		for (const output of this.shared?.handle(now, input) ?? this.alone?.handle(input) ?? [])
+		for (const output of this.#shared?.handle(now, input) ?? this.#alone?.handle(input) ?? [])
 			switch (output.type) {
 				case "found": {
 					// As in the base protocol, a prime is announced at once, and the node normally pauses before it searches again.
-					const isOutOfOrder = this.shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
+					const isOutOfOrder = this.#shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
 					this.#toNode(now, { ...output, isOutOfOrder });
-					if (!this.node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+					if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
 					// A shared search pauses by itself after a small prime, and resumes here if the find was outdated.
-					else if (this.shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
+					else if (this.#shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
 					break;
 				}
 				case "confirmed":
-					this.#toNode(now, { ...output, claimant: this.shared?.evidence.claimantOf(output.exponent) });
+					this.#toNode(now, { ...output, claimant: this.#shared?.evidence.claimantOf(output.exponent) });
 					// If the claimant has been rejected meanwhile, this was a find.
-					if (!this.node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+					if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
 					break;
 				case "search-ended":
 				case "bad-signature":
@@ -117,7 +172,7 @@ export class Core {
 					break;
 				case "send":
 					// A node that is asleep sends nothing.
-					if (this.node.base.awake) this.#toNode(now, output);
+					if (this.#node.base.awake) this.#toNode(now, output);
 					break;
 				default:
 					this.#outputs.push(output);

@@ -10,7 +10,7 @@ import { SoloSearch } from "../search/alone.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { SharedSearchDependencies, SharedSearchOptions } from "../search/shared/events.ts";
 import { SharedSearch } from "../search/shared/shared-search.ts";
-import { Core } from "./core.ts";
+import { Core, type CoreParts } from "./core.ts";
 import { Driver, type DriverDependencies } from "./driver.ts";
 import type { RestoredCore } from "./events.ts";
 
@@ -43,12 +43,17 @@ export function startNode(
 const EMPTY_SEARCH = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
 
 export function createCore(options: CoreOptions, dependencies: CoreDependencies): Core {
+	return new Core(createParts(options, dependencies));
+}
+
+export function createParts(options: CoreOptions, dependencies: CoreDependencies): CoreParts {
 	const { search, searchOptions } = options;
 	if (search === "alone")
-		return new Core(new Node({ ...options, key: null, searchesUpTo: searchOptions.to }, dependencies), {
+		return {
+			node: new Node({ ...options, key: null, searchesUpTo: searchOptions.to }, dependencies),
 			alone: new SoloSearch(searchOptions),
-		});
+		};
 	const shared = new SharedSearch(searchOptions, dependencies);
 	const evidenceFor = (exponent: number, key: string): number => shared.finders.scoreOf(exponent, key);
-	return new Core(new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), { shared });
+	return { node: new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), shared };
 }

@@ -98,7 +98,7 @@ export class SimulatedNode implements Host {
 		);
 		const timer = new Timer(clock);
 		const ignore = (): void => {};
-		this.#driver = new Driver(new Core(this.#node), {
+		this.#driver = new Driver(new Core({ node: this.#node }), {
 			clock: {
 				now: () => clock.now,
 				setTimer: (time, wake) => timer.set(time, wake),

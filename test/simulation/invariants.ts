@@ -1,6 +1,5 @@
 // Invariants: what must be true after every step of a node, whatever its peers do. Throws an error with the details otherwise.
 import { strict as assert } from "node:assert";
-import type { Core } from "../../src/node/core.ts";
 import type { CoreOptions } from "../../src/node/create-core.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { EvictionCheck } from "./eviction-check.ts";
@@ -11,6 +10,7 @@ import { type AnyMessage, isSigned, unsigned } from "../../src/protocol/messages
 import type { Node } from "../../src/protocol/node.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
 import { MAX_LINKS } from "../../src/net/limits.ts";
+import type { OpenCore } from "./open-core.ts";
 
 /**
  * Ids from here on belong to naive nodes (naive-node.ts). They are higher than those of normal nodes, so that of two links between them the normal node
@@ -37,7 +37,7 @@ export interface InvariantsDependencies {
 export class Invariants {
 	readonly #ownId: number;
 	readonly #options: CoreOptions;
-	readonly #core: Core;
+	readonly #core: OpenCore;
 	readonly #node: Node;
 	readonly #isLiar: (peer: number) => boolean;
 	/** The ids of processed messages by their originator's id, which is negated for signed messages. */
@@ -60,7 +60,7 @@ export class Invariants {
 	#largest = 2;
 	#steps = 0;
 
-	constructor(options: CoreOptions, core: Core, { unread, isLiar }: InvariantsDependencies) {
+	constructor(options: CoreOptions, core: OpenCore, { unread, isLiar }: InvariantsDependencies) {
 		this.#ownId = options.id;
 		this.#options = options;
 		this.#core = core;

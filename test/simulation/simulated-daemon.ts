@@ -2,6 +2,7 @@
 // true (invariants.ts).
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import { type Clock, Timer } from "../../src/simulation/clock.ts";
+import { OpenCore } from "./open-core.ts";
 import { SimulatedCrypto, hashOf, keyOf, signature } from "./simulated-crypto.ts";
 import { SimulatedEngine, type Lie, SECONDS_PER_CHECK } from "./simulated-engine.ts";
 import { Invariants } from "./invariants.ts";
@@ -10,8 +11,7 @@ import { SimulatedProofs } from "./simulated-proofs.ts";
 import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
 import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
-import type { Core } from "../../src/node/core.ts";
-import { type CoreOptions, createCore } from "../../src/node/create-core.ts";
+import { type CoreOptions, createParts } from "../../src/node/create-core.ts";
 import { Driver, type DriverDependencies } from "../../src/node/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
@@ -82,7 +82,7 @@ export class SimulatedDaemon implements Host {
 	/** Counts the starts of the process. */
 	incarnation = 0;
 	isUp = false;
-	#core!: Core;
+	#core!: OpenCore;
 	#driver!: Driver;
 	readonly #links = new Set<number>();
 	readonly #timer: Timer;
@@ -122,7 +122,7 @@ export class SimulatedDaemon implements Host {
 	/** Called when it exits because it is done. */
 	onExit: () => void = () => {};
 	/** Called at each start. */
-	observe: ((core: Core, options: CoreOptions) => StepObserver) | null = null;
+	observe: ((core: OpenCore, options: CoreOptions) => StepObserver) | null = null;
 	/** Whether its tests fail, as when no compute process can start. */
 	isEngineFailing = false;
 	/** It crashes right after it has sent this many more messages, not counting PING and PONG. */
@@ -146,7 +146,7 @@ export class SimulatedDaemon implements Host {
 		return this.#core.node;
 	}
 
-	get core(): Core {
+	get core(): OpenCore {
 		return this.#core;
 	}
 
@@ -182,7 +182,7 @@ export class SimulatedDaemon implements Host {
 		const options = this.#coreOptions();
 		const { largestTestable, isProving = false, looksUpLongTests = false } = this.options;
 		const secondsPerTest = (exponent: number): number => this.secondsPerTest(exponent);
-		const core = createCore(options, {
+		const parts = createParts(options, {
 			random: random.next,
 			challenge: () => keyOf(String(random.next())),
 			sign: (text) => signature(this.key, text),
@@ -194,6 +194,7 @@ export class SimulatedDaemon implements Host {
 			clockLagMs: () => -this.#errorMs,
 			isFactor,
 		});
+		const core = new OpenCore(parts);
 		this.#core = core;
 		const { incarnation } = this;
 		const answer = (input: Input): void => {

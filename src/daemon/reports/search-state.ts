@@ -1,22 +1,26 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
 // http/contract.ts defines the fields. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
-// reserve blocks by announcing a lease. Inside the core a key is represented by a small number; OWN is that of this node.
+// reserve blocks by announcing a lease.
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
-import type { SharedSearch } from "../../search/shared/shared-search.ts";
-import { OWN } from "../../search/shared/trust.ts";
+import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { shortKey } from "./log-lines.ts";
 import type { SearchRate } from "./search-rate.ts";
 import { stripBounds, stripState } from "./strip.ts";
 
 const CACHE_MS = 1_000;
-const MAX_GAPS = 5;
 const MAX_LEASES = 64;
 const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
-/** The order in which keys are listed. */
-const STANDING_ORDER: readonly Standing[] = ["own", "forked", "wrong", "stranger", "known"];
+/** The API's name for each level of trust, in the order in which keys are listed. */
+const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
+	own: "own",
+	forked: "forked",
+	rejected: "wrong",
+	untrusted: "stranger",
+	trusted: "known",
+};
 
 interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
 	readonly searchRate: SearchRate;
@@ -45,10 +49,12 @@ export function createSearchReport(options: SearchReportOptions): () => SearchSt
 function computeState(now: number, options: SearchReportOptions): SearchState {
 	const { core, searchRate, workDone, from, to } = options;
 	const own = searchRate.ownRate(now, workDone());
-	const others = searchRate.othersRate(now, (key) => core.shared !== null && isTrustedPeer(core.shared, key));
+	const shared = core.sharedStatus(now);
+	const trusted = new Set(shared?.keys.filter(({ trust }) => trust === "trusted").map(({ key }) => key));
+	const others = searchRate.othersRate(now, (key) => trusted.has(key));
 	return {
 		...NO_SEARCH,
-		...(core.shared === null ? soloState(options) : sharedState(core.shared, now, options)),
+		...(shared === null ? soloState(options) : sharedState(shared, options)),
 		from,
 		to,
 		listed: options.lists.counts,
@@ -61,37 +67,31 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 
 /** A node that searches alone has no leases, and lists no key except its own. */
 function soloState({ core, from, key }: SearchReportOptions): Partial<SearchState> {
-	const searchedUpTo = Math.max(core.alone?.above ?? core.node.base.primes.largest.exponent, from - 1);
+	const { searchedAbove, largest } = core.status();
+	const searchedUpTo = Math.max(searchedAbove ?? largest.exponent, from - 1);
 	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
-	return { mode: "alone", frontier: core.alone?.isDone === true ? null : searchedUpTo + 1, standing };
+	return { mode: "alone", frontier: core.isDone ? null : searchedUpTo + 1, standing };
 }
 
-function sharedState(search: SharedSearch, now: number, { from, to }: SearchReportOptions): Partial<SearchState> {
-	const { scheduler, journals } = search;
-	const { knowledge } = search.evidence;
-	const { frontier } = knowledge;
-
-	const ownLease = { key: OWN, blocks: scheduler.own.blocks, until: scheduler.own.until };
-	const otherLeases = scheduler.leases.held().sort((a, b) => a.blocks[0]! - b.blocks[0]!);
-	const leases = ownLease.blocks.length === 0 ? otherLeases : [ownLease, ...otherLeases];
+function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: SearchReportOptions): Partial<SearchState> {
+	const { frontier, leases, reservations } = status;
 	const leasedBlocks = leases.flatMap((lease) => lease.blocks);
-	const reservations = scheduler.reservations.list(now);
 	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
 	// The strip is the page's bar chart: the search range divided into columns, each with the number of its exponents in each state.
 	const highest = Math.max(
 		frontier ?? from,
-		knowledge.highest ?? from,
+		status.highest ?? from,
 		...[...leasedBlocks, reservations.at(-1)?.exponent ?? from].filter((at) => to === null || at <= to),
 	);
 	const layout = stripBounds({ from, to, frontier, highest });
 	const blocksByLease = shownLeases.map((lease) => lease.blocks);
-	const strip = stripState(layout, knowledge.states.strip(layout.bounds), blocksByLease);
+	const strip = stripState(layout, core.countStates(layout.bounds), blocksByLease);
 	return {
 		mode: "shared",
 		frontier,
-		gaps: knowledge.gaps(MAX_GAPS).map((gap) => ({
+		gaps: status.gaps.map((gap) => ({
 			from: Math.max(from, gap.start),
 			below: gap.end,
 			is_held: held.some((exponent) => exponent >= gap.start && exponent < gap.end),
@@ -103,59 +103,41 @@ function sharedState(search: SharedSearch, now: number, { from, to }: SearchRepo
 			disputed: sum(strip.disputed),
 			primes: sum(strip.primes),
 		},
-		journals: journals.table.all().length,
-		records: knowledge.size.records,
+		journals: status.journals,
+		records: status.records,
 		strip,
 		leases: shownLeases.map((lease) => ({
-			key: shortKey(journals.table.get(lease.key).key),
+			key: shortKey(lease.key),
 			cells: lease.blocks.length,
 			from: lease.blocks[0]!,
 			until: Math.round(lease.until / 1_000),
 		})),
 		reservations: reservations.slice(0, MAX_RESERVATIONS).map(({ exponent, key, done, lastSeenAt }) => ({
 			exponent,
-			key: shortKey(journals.table.get(key).key),
+			key: shortKey(key),
 			done,
 			last_seen: Math.round(lastSeenAt / 1_000),
 		})),
 		keys_at_work: leases.length,
 		cells_leased: new Set(leasedBlocks).size,
-		cells_held: ownLease.blocks.length,
-		...keyStates(search),
+		cells_held: leases.find(({ key }) => key === ownKey)?.blocks.length ?? 0,
+		...keyStates(status.keys),
 	};
 }
 
 /** `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` lists ours and those, up to MAX_KEYS. */
-function keyStates(search: SharedSearch): Pick<SearchState, "standing" | "keys"> {
-	const { journals, evidence, scheduler } = search;
-	const publishers = journals.table.all().map(({ number }) => number);
-	const keyNumbers = new Set([OWN, ...publishers, ...evidence.trust.rejectedKeys, ...scheduler.leases.active]);
-	const keys = [...keyNumbers].map((number) => ({ number, standing: standingOf(search, number) }));
-	keys.sort((a, b) => STANDING_ORDER.indexOf(a.standing) - STANDING_ORDER.indexOf(b.standing) || a.number - b.number);
-	const count = (wanted: Standing): number => keys.filter(({ standing }) => standing === wanted).length;
+function keyStates(keys: readonly KeyStatus[]): Pick<SearchState, "standing" | "keys"> {
+	const withTrust = (wanted: string): KeyStatus[] => keys.filter(({ trust }) => trust === wanted);
+	const count = (wanted: KeyStatus["trust"]): number => withTrust(wanted).length;
 	return {
-		standing: keys.slice(0, MAX_KEYS).map(({ number, standing }) => keyState(search, number, standing)),
-		keys: { known: count("known"), stranger: count("stranger"), wrong: count("wrong"), forked: count("forked") },
+		standing: Object.keys(STANDINGS).flatMap(withTrust).slice(0, MAX_KEYS).map(keyState),
+		keys: { known: count("trusted"), stranger: count("untrusted"), wrong: count("rejected"), forked: count("forked") },
 	};
 }
 
-function standingOf({ journals, evidence }: SharedSearch, keyNumber: number): Standing {
-	if (keyNumber === OWN) return "own";
-	if (journals.forks.has(journals.table.get(keyNumber).key)) return "forked";
-	if (evidence.trust.isRejected(keyNumber)) return "wrong";
-	return evidence.trust.isTrusted(keyNumber) ? "known" : "stranger";
-}
-
-function keyState({ journals, evidence }: SharedSearch, keyNumber: number, state: Standing): StandingState {
-	const { key, seq } = journals.table.get(keyNumber);
-	const fields = { key: shortKey(key), pages: seq, records: evidence.knowledge.table.countOf(keyNumber), state };
-	if (state !== "stranger") return fields;
-	return { ...fields, confirmed: evidence.trust.confirmed(keyNumber), confirmed_needed: CONFIRMATIONS_FOR_TRUST };
-}
-
-function isTrustedPeer({ journals, evidence }: SharedSearch, key: string): boolean {
-	const keyNumber = journals.table.find(key)?.number;
-	return keyNumber !== undefined && keyNumber !== OWN && evidence.trust.isTrusted(keyNumber);
+function keyState({ key, trust, batches, records, confirmed }: KeyStatus): StandingState {
+	const fields = { key: shortKey(key), pages: batches, records, state: STANDINGS[trust] };
+	return trust === "untrusted" ? { ...fields, confirmed, confirmed_needed: CONFIRMATIONS_FOR_TRUST } : fields;
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);

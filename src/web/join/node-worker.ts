@@ -137,7 +137,7 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 		storage.restoreRecords(),
 	);
 	setInterval(() => {
-		const connected = [...core.node.links.values()].flatMap(({ peer }) => peer ?? []);
+		const connected = core.status().links.map(({ peer }) => peer);
 		if (connected.join() !== status.peers.join()) updateStatus({ peers: connected });
 	}, PEER_POLL_INTERVAL_MS);
 }

@@ -6,7 +6,6 @@
 // - The exercise: exercise-model.ts. ../invariants.ts has the rules for single messages and links.
 // What must hold once the faults have ended is in end-state.ts.
 import { strict as assert } from "node:assert";
-import type { Core } from "../../../src/node/core.ts";
 import type { CoreOptions } from "../../../src/node/create-core.ts";
 import type { Records } from "../../../src/node/driver.ts";
 import type { Input, Output } from "../../../src/node/events.ts";
@@ -18,6 +17,7 @@ import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { leaseText } from "../../../src/search/payloads.ts";
 import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { OWN } from "../../../src/search/shared/trust.ts";
+import type { OpenCore } from "../open-core.ts";
 import { prpResidueOf, residueOf } from "../residues.ts";
 import { signature } from "../simulated-crypto.ts";
 import type { SimulatedDaemon } from "../simulated-daemon.ts";
@@ -83,7 +83,7 @@ export class Checker {
 	options!: CoreOptions;
 	wasReset = false;
 	testsDone = 0;
-	#core!: Core;
+	#core!: OpenCore;
 	#hasHadLink = false;
 	#idleTimers = 0;
 	readonly #storedHashes = new Map<string, string>();
@@ -125,7 +125,7 @@ export class Checker {
 		};
 	}
 
-	#onStart(core: Core, options: CoreOptions): void {
+	#onStart(core: OpenCore, options: CoreOptions): void {
 		const { database, key } = this.daemon;
 		const isKeyChanged = key !== this.#announced.key;
 		if (database.losses !== this.#announced.losses) this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };

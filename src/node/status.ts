@@ -1,0 +1,60 @@
+// What Core.status() returns: a snapshot of a node as plain data, which later inputs do not change.
+// Times are those of the `now` that the core is given.
+import type { LinkOpened } from "../protocol/events.ts";
+import type { PeerLink } from "../protocol/links/peer-link.ts";
+import type { Node } from "../protocol/node.ts";
+
+export interface ProtocolStatus {
+	readonly awake: boolean;
+	/** The msg_id of the node's next message. */
+	readonly messageId: number;
+	readonly largest: { readonly exponent: number; readonly finder: number };
+	readonly peers: readonly { readonly id: number; readonly lastSeenAt: number }[];
+	/** The links whose peers have identified themselves. */
+	readonly links: readonly LinkStatus[];
+	/** Recent claims that could be neither confirmed nor refuted. */
+	readonly unverified: readonly { readonly exponent: number; readonly originator: number }[];
+	/** The protocol pauses after each find. When it searches again; null while it searches or sleeps. */
+	readonly pauseEndsAt: number | null;
+}
+
+export interface LinkStatus extends Pick<LinkOpened, "direction" | "address">, Pick<PeerLink, "path" | "provedKey" | "openedAt"> {
+	readonly peer: number;
+	/** The user's name if the peer is a browser, otherwise empty. */
+	readonly name: string;
+	readonly roundTripMs: number | null;
+}
+
+export interface CoreStatus extends ProtocolStatus {
+	/** The search looks for the next prime above this exponent; null while it is not running. */
+	readonly searchedAbove: number | null;
+	/** Finished tests that repeated a test of another node. */
+	readonly checksDone: number;
+}
+
+export function protocolStatus({ base, links, claims }: Node): ProtocolStatus {
+	const { exponent, finder } = base.primes.largest;
+	return {
+		awake: base.awake,
+		messageId: base.messageId,
+		largest: { exponent, finder },
+		peers: Array.from(base.peers.values(), ({ id, lastSeenAt }) => ({ id, lastSeenAt })),
+		links: [...links.values()].filter(({ peer }) => peer !== null).map(linkStatus),
+		unverified: claims.unverified.map(({ data, msg_originator }) => ({ exponent: data, originator: msg_originator })),
+		pauseEndsAt: base.awake && !base.primes.isSearching ? base.routines.at("generate") : null,
+	};
+}
+
+function linkStatus({ peer, opened, path, provedKey, openedAt, roundTripMs }: PeerLink): LinkStatus {
+	const { direction, address, name = "" } = opened;
+	return {
+		peer: peer!,
+		direction,
+		address,
+		name,
+		path,
+		provedKey,
+		openedAt,
+		roundTripMs: Number.isFinite(roundTripMs) ? roundTripMs : null,
+	};
+}
