@@ -37,7 +37,7 @@ const imports = files.flatMap(importsOf);
 
 /**
  * The folders from which each folder may import, besides itself. Protocol and net do not import from each other, nor from the engine: `daemon` and the
- * folders above it connect them. Folders that are not listed may import from all others.
+ * folders above it connect them.
  */
 const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: [],
@@ -52,6 +52,42 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	storage: ["common", "platform", "search", "node:"],
 	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],
 	http: ["common", "platform", "node:", "package"],
+	config: ["common", "platform", "engine", "net", "search", "node:"],
+	daemon: [
+		"common",
+		"platform",
+		"config",
+		"engine",
+		"gimps",
+		"http",
+		"net",
+		"node",
+		"protocol",
+		"python",
+		"search",
+		"storage",
+		"node:",
+		"package",
+	],
+	library: ["config", "daemon", "engine", "http", "node", "protocol", "search", "simulation", "node:", "package"],
+	lab: ["common", "platform", "config", "daemon", "engine", "http", "net", "protocol", "search", "simulation", "storage", "node:"],
+	web: ["common", "engine", "http", "lab", "node", "protocol", "python", "search", "simulation", "node:", "package"],
+	cli: [
+		"common",
+		"platform",
+		"config",
+		"daemon",
+		"engine",
+		"gimps",
+		"http",
+		"lab",
+		"net",
+		"protocol",
+		"search",
+		"storage",
+		"node:",
+		"package",
+	],
 };
 const PURE = ["common", "search", "protocol", "node", "python", "simulation"];
 
@@ -64,11 +100,21 @@ describe("each folder uses only those below it", () => {
 		expect(imports).toContainEqual({ file: "protocol/node.ts", target: "protocol/base/node.ts", isTypeOnly: false });
 	});
 
-	it.each(Object.keys(ALLOWED_IMPORTS))("%s", (folder) => {
+	it.each([...new Set(files.map(folderOf))])("%s", (folder) => {
 		const allowed = [folder, ...ALLOWED_IMPORTS[folder]!];
 		const found = imports.filter(({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)));
 		expect(found.filter((one) => !importsLimits(one))).toEqual([]);
 	});
+});
+
+it("no files import each other in a circle, not even for types", () => {
+	// Removes each file whose imports have all been removed. Circles remain, with the files that import them.
+	const remaining = new Map(files.map((file) => [file, importsOf(file).map(({ target }) => target)]));
+	for (let size = -1; size !== remaining.size;) {
+		size = remaining.size;
+		for (const [file, targets] of remaining) if (!targets.some((target) => remaining.has(target))) remaining.delete(file);
+	}
+	expect([...remaining.keys()]).toEqual([]);
 });
 
 describe("the protocol and the search are pure", () => {

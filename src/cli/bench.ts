@@ -6,8 +6,8 @@ import { optionGroup } from "../config/reading.ts";
 import type { BenchRow, KernelReport } from "../engine/engine.ts";
 import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../engine/measure.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { CommandError } from "./shutdown.ts";
 import { duration, plural } from "./terminal/format.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {

@@ -9,9 +9,9 @@ import type { Cluster } from "../lab/cluster/cluster.ts";
 import { Classroom } from "../lab/programs/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../lab/programs/programs.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { builtInNodeCommand, runCluster } from "./cluster.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
-import { CommandError } from "./shutdown.ts";
 
 /** The network starts with this many nodes of gimps-node itself, so that students' nodes can be given a neighbour that works. */
 const BUILT_IN_NODES = 3;

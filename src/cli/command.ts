@@ -3,7 +3,7 @@
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
 import { type Config, environmentName, type Options, parseOption, readConfig, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
-import { CommandError } from "./shutdown.ts";
+import { CommandError } from "../platform/shutdown.ts";
 
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;

@@ -3,8 +3,8 @@ import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoots } from "../config/values.ts";
 import { startClusterHttp } from "../http/serve.ts";
+import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand } from "./command.ts";
-import { CommandError, onStopSignal } from "./shutdown.ts";
 
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
 	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: parseNodes },

@@ -8,11 +8,11 @@ import { CHECK_IDS, type CheckId, CHECKS, checksUpTo, UNTESTED_RULES, type Part,
 import { judge, type Verdict } from "../lab/judge/judge.ts";
 import type { Entry } from "../lab/judge/conversation.ts";
 import type { Outcome } from "../lab/judge/trial.ts";
+import { untilInterrupted } from "../platform/shutdown.ts";
 import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import { chooseStyle, createPaint } from "./terminal/style.ts";
 import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
-import { untilInterrupted } from "./shutdown.ts";
 
 /** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };

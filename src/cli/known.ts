@@ -5,9 +5,9 @@ import { type Config, optionGroup } from "../config/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, ListParser } from "../gimps/known/list-parser.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { defineCommand, parseFileArgument } from "./command.ts";
-import { CommandError } from "./shutdown.ts";
 
 const KNOWN_OPTIONS = optionGroup("Known:", {
 	"data-dir": { ...SHARED_OPTIONS["data-dir"], help: "data folder of the nodes that will use the lists" },

@@ -5,10 +5,10 @@ import { excerpt } from "../common/printable-name.ts";
 import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
+import { installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";
 import { isNpmStart, NODE_COMMAND_HINT } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
-import { installProcessHandlers } from "./shutdown.ts";
 
 type Parsed = Extract<Argv["parsed"], object>;
 

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { CommandError } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { CommandError } from "./shutdown.ts";
 
 /** A file of the build. Its copies are recognized by the marker, a text in them. */
 interface BuiltFile {

@@ -10,8 +10,8 @@ import { integer } from "../config/values.ts";
 import { formatNetworkKey } from "../net/network-key.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { ownAddresses, reachableAddress } from "../platform/own-addresses.ts";
+import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
-import { CommandError, onStopSignal } from "./shutdown.ts";
 
 const KEY_BYTES = 32;
 const OWNER_ONLY = 0o600;

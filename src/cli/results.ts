@@ -8,6 +8,7 @@ import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { shortKey } from "../daemon/reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
@@ -15,7 +16,6 @@ import { readPublicKey } from "../storage/identity.ts";
 import { DatabaseReader, type BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
-import { CommandError } from "./shutdown.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
 	"data-dir": { ...SHARED_OPTIONS["data-dir"], help: "the node's data folder, or the folder in it that contains ledger.sqlite" },

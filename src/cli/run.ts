@@ -1,15 +1,15 @@
 // The command run: runs one node (daemon/running-node.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
 // cleanly. A cluster of gimps-node processes starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
-import { NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
+import { IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
-import type { ConditionerMessage, HeldReport } from "../daemon/link-conditioner.ts";
+import type { ConditionerMessage, HeldReport, StartReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
+import { CommandError, exitOnOutputError, onStopSignal } from "../platform/shutdown.ts";
 import { StorageError } from "../storage/types.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import { createPaint, chooseStyle } from "./terminal/style.ts";
 import { asTyped, defineCommand, suggestBasePort } from "./command.ts";
-import { CommandError, exitOnOutputError, onStopSignal } from "./shutdown.ts";
 
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
@@ -53,17 +53,9 @@ async function run(config: NodeConfig): Promise<void> {
 	process.exit();
 }
 
-/** Tells the cluster that the node is listening. */
-export interface StartReport {
-	readonly type: "ready";
-}
-
 function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
 	if (process.connected) process.send?.(message);
 }
-
-/** An environment variable that a cluster sets for its nodes. */
-export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
 
 /** The remedy for each option with an unusable value. A cluster chooses most of these values itself, so its users get different advice. */
 function remediesFor({ port }: NodeConfig) {

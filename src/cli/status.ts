@@ -8,11 +8,11 @@ import { optionGroup } from "../config/reading.ts";
 import { httpRoot } from "../config/values.ts";
 import { describeStage, formatShare, longTests, otherReservations, readState, type ShownSearch, type ShownState } from "../http/reading.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
+import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { duration } from "./terminal/format.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen, pad } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
-import { CommandError, onStopSignal } from "./shutdown.ts";
 import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 
 /** Longer than a dashboard waits for a node that does not answer, so that the other nodes are still shown. */

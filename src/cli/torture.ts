@@ -5,8 +5,8 @@ import { optionGroup } from "../config/reading.ts";
 import { decimal, workerCount } from "../config/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
+import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { CommandError, untilInterrupted } from "./shutdown.ts";
 import { duration, plural } from "./terminal/format.ts";
 
 const PROGRESS_INTERVAL_MS = 30_000;

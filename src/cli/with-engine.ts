@@ -2,9 +2,9 @@
 // Unless the task is read-only, the data folder is locked while the engine runs, so that two processes never use the same save file.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
+import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
 import { StorageError } from "../storage/types.ts";
-import { CommandError, untilInterrupted } from "./shutdown.ts";
 
 const SLOW_SAVE_MESSAGE = "saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
 

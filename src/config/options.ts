@@ -18,6 +18,9 @@ import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { DOUBLE_CHECK_SHARE } from "../search/limits.ts";
 import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 
+/** An environment variable that a cluster sets for its nodes. */
+export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
+
 const { lineLimitBytes, linkQueueLimitBytes, reservedOutboundLinks } = DEFAULT_LIMITS;
 export const LOG_FORMATS = ["json", "pretty"] as const;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;

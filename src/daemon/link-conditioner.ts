@@ -6,6 +6,11 @@ import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
 import type { SystemClock } from "./system-clock.ts";
 
+/** Tells the cluster that the node is listening. */
+export interface StartReport {
+	readonly type: "ready";
+}
+
 /** Enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond this the oldest are sent, even during a pause. */
 const MAX_HELD = 160_000;
 

@@ -3,37 +3,8 @@
 // for GET /finds. A dashboard collects those of all its nodes, and merges the reports about one prime into a Find (merge-finds.ts).
 // Test broadcasts ("rumours"), which users start to watch a message spread, are recorded in the same way.
 import type { MessageEntry, SeenFind } from "./contract.ts";
-import { announcementKey, mergePrime, mergeRumour } from "./merge-finds.ts";
+import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour } from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "./schema.ts";
-
-/** How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field names are fixed. Times are Unix seconds. */
-export interface Find {
-	/** TEST_BROADCAST_EXPONENT for a test broadcast. */
-	readonly exponent: number;
-	/** The finder, or the node that started the test broadcast. */
-	readonly finder: number;
-	readonly msg_id: number;
-	/** When it was found. If the finder has not reported that, the earliest time that another node reported. */
-	readonly found: number;
-	/** In the order in which they arrived. */
-	readonly hops: readonly Hop[];
-	/** When each node accepted the prime, by the node's id. Empty for a test broadcast. */
-	readonly agreed: Readonly<Record<string, number>>;
-	/** Those nodes in `agreed` that found the prime, or confirmed it by a test of their own. */
-	readonly tested: readonly number[];
-}
-
-/** One copy of the announcement, on its way from one node to another. */
-export interface Hop {
-	readonly from: number;
-	readonly to: number;
-	readonly ttl: number;
-	/** Each of the two times is null if the node concerned has not reported it. */
-	readonly sent: number | null;
-	readonly received: number | null;
-	/** True for the first copy that the receiver got, false for a duplicate or while the receiver has not reported it. */
-	readonly news: boolean;
-}
 
 /** A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since every node knows 2^2 - 1 from the start. */
 export const TEST_BROADCAST_EXPONENT = 2;
@@ -46,15 +17,6 @@ const MAX_MESSAGES = 256;
 /** Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID. */
 export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "finder" | "msg_id">): string {
 	return exponent === TEST_BROADCAST_EXPONENT ? `${finder}:${msg_id}` : String(exponent);
-}
-
-/** All reports about one prime or test broadcast. */
-export interface FindRecord {
-	readonly exponent: number;
-	/** By the id of the reporting node. */
-	readonly reports: Map<number, SeenFind>;
-	/** The value of Finds.revision at the record's last change. */
-	revision: number;
 }
 
 export class Finds {

@@ -6,7 +6,8 @@ import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
 import { readFile } from "../platform/retrying-files.ts";
 import type { NodeState, SeenFinds } from "./contract.ts";
-import { type Find, Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "./finds.ts";
+import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "./finds.ts";
+import type { Find } from "./merge-finds.ts";
 import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
 import { fieldsOf, listOf } from "./schema.ts";
 

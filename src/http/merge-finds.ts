@@ -2,8 +2,45 @@
 // nodes forward copies. Sender and receiver each log a copy: "sent to 2 at 10.0 s" from node 1 and "received from 1 at 10.1 s" from node 2 become the hop
 // {from: 1, to: 2, sent: 10.0, received: 10.1}.
 // Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends stored PRIMEs, such as its largest, as greetings.
-import type { MessageEntry } from "./contract.ts";
-import type { Find, FindRecord, Hop } from "./finds.ts";
+import type { MessageEntry, SeenFind } from "./contract.ts";
+
+/** How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field names are fixed. Times are Unix seconds. */
+export interface Find {
+	/** TEST_BROADCAST_EXPONENT for a test broadcast. */
+	readonly exponent: number;
+	/** The finder, or the node that started the test broadcast. */
+	readonly finder: number;
+	readonly msg_id: number;
+	/** When it was found. If the finder has not reported that, the earliest time that another node reported. */
+	readonly found: number;
+	/** In the order in which they arrived. */
+	readonly hops: readonly Hop[];
+	/** When each node accepted the prime, by the node's id. Empty for a test broadcast. */
+	readonly agreed: Readonly<Record<string, number>>;
+	/** Those nodes in `agreed` that found the prime, or confirmed it by a test of their own. */
+	readonly tested: readonly number[];
+}
+
+/** One copy of the announcement, on its way from one node to another. */
+export interface Hop {
+	readonly from: number;
+	readonly to: number;
+	readonly ttl: number;
+	/** Each of the two times is null if the node concerned has not reported it. */
+	readonly sent: number | null;
+	readonly received: number | null;
+	/** True for the first copy that the receiver got, false for a duplicate or while the receiver has not reported it. */
+	readonly news: boolean;
+}
+
+/** All reports about one prime or test broadcast. */
+export interface FindRecord {
+	readonly exponent: number;
+	/** By the id of the reporting node. */
+	readonly reports: Map<number, SeenFind>;
+	/** The value of Finds.revision at the record's last change. */
+	revision: number;
+}
 
 /** We assume that a node that forwards a broadcast does so within this time. */
 const MAX_FORWARD_DELAY_SECONDS = 2;

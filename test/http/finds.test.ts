@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { MessageLog } from "../../src/daemon/reports/message-log.ts";
 import type { MessageEntry } from "../../src/http/contract.ts";
-import { type Find, Finds, readFind, readSeenFind } from "../../src/http/finds.ts";
+import { Finds, readFind, readSeenFind } from "../../src/http/finds.ts";
+import type { Find } from "../../src/http/merge-finds.ts";
 
 /** A copy of the PRIME message for 2^521 - 1, which node 1 found at 100 s. `sent` and `arrived` are the times that its sender and its receiver log. */
 interface Copy {

@@ -5,7 +5,7 @@
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
-import type { Find } from "../../http/finds.ts";
+import type { Find } from "../../http/merge-finds.ts";
 import { duration, plural } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
 import { formatEvent, timeOfDay } from "./log-sentences.ts";

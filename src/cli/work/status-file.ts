@@ -7,7 +7,6 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { VERSION } from "../../platform/version.ts";
 import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
-import type { Pauses } from "./pauses.ts";
 
 /** Its name in the data folder. */
 export const STATUS_FILE = "status.json";
@@ -19,7 +18,7 @@ interface StatusFileOptions {
 	readonly files: readonly string[];
 	readonly workers: number;
 	readonly progress: WorkProgress;
-	readonly pauses: Pick<Pauses, "reason">;
+	readonly pauses: { readonly reason: string | undefined };
 	readonly resultCount: () => number;
 	readonly log: (line: string) => void;
 }

@@ -4,7 +4,7 @@
 // parameters into the kernel's memory, calls it and reads the result. docs/ARITHMETIC.md, "Powers
 // in doubles", has the mathematics, and derives the constants below.
 import { DOUBLE_PARAMETERS } from "../kernel/variants.ts";
-import type { CandidateTester, TestFunction } from "./factor-kernel.ts";
+import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 
 /** Adding 2^n times this number to a much smaller double rounds it to a multiple of 2^n. */
 const ROUNDING = 1.5 * 2 ** 52;

@@ -10,6 +10,7 @@ import { powerOfTwo } from "../integers/primes.ts";
 import { FACTOR_GROUP_SIZE as GROUP_SIZE, FACTOR_VARIANTS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
 import { type KernelChoice, MAX_FACTOR_BITS } from "../limits.ts";
 import { openNativeLibrary } from "../native/native-library.ts";
+import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { createDoubleTester } from "./double-powers.ts";
 import { createDekkerTester, createIntegerTester } from "./montgomery-powers.ts";
 
@@ -24,28 +25,6 @@ export interface FactorTest {
 	/** Nanoseconds on a typical machine for one modular squaring, averaged over all k, including those that the sieve drops. */
 	readonly squaringNs: number;
 }
-
-/** The candidates first + distance * j, up to `last`. The sieve lists those that remain by their j, each as the double 2^52 + j. */
-export interface Candidates {
-	readonly first: bigint;
-	readonly distance: bigint;
-	readonly last: bigint;
-}
-
-/** The driver of one test: it passes the parameters to the kernel and calls it. All testers share the memory of the sieve. */
-export interface CandidateTester {
-	/** 0 < exponent < 2^31. */
-	setExponent(exponent: number): void;
-	setCandidates(candidates: Candidates): void;
-	/**
-	 * Whether one of `count` candidates, listed from the address `list` on, seems to divide 2^exponent - 1. It never misses a factor, and very rarely
-	 * reports a false one. The list is read in whole groups of up to 64, so it must be padded.
-	 */
-	mayContainFactor(list: number, count: number): boolean;
-}
-
-/** Calls a test. The addresses are offsets in the memory of the sieve. */
-export type TestFunction = (parameters: number, list: number, count: number) => void;
 
 /** The tests with fused multiply-add. squaringNs is the time of testTwoDoubles. */
 function testsWithDoubles(squaringNs: number): readonly Omit<FactorTest, "tester">[] {

@@ -5,7 +5,7 @@
 // This file is the driver of those kernels: it writes the parameters into their memory, calls them and reads the result. The kernel in machine code
 // takes integers, and the one in WebAssembly takes doubles. Each has one function for candidates that fit into one word, and one for two words.
 import { FACTOR_PARAMETERS, FACTOR_WORD_BITS } from "../kernel/variants.ts";
-import type { CandidateTester, TestFunction } from "./factor-kernel.ts";
+import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 
 /**
  * The kernels do not reduce x fully, so for a factor x - 1 may be a small multiple of q rather than 0. Each SIMD lane reports the smallest quotient

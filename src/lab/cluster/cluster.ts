@@ -5,16 +5,16 @@ import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CommandError } from "../../cli/shutdown.ts";
 import type { ClusterConfig } from "../../config/options.ts";
 import type { Tone } from "../../daemon/reports/log-lines.ts";
 import type { ClusterControl } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import { lineWriter } from "../../platform/line-file.ts";
+import { CommandError } from "../../platform/shutdown.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
 import { initialPeers } from "../programs/topology.ts";
-import { addressOf, ClusterConditions, type Member } from "./conditions.ts";
-import type { ExitStatus, NodeEvents, NodeProcess } from "./node-process.ts";
+import { addressOf, ClusterConditions } from "./conditions.ts";
+import type { ExitStatus, Member, NodeEvents, NodeProcess } from "./node-process.ts";
 import { createSharedChecks } from "./shared-checks.ts";
 
 /** Long enough for a user to watch the other nodes evict the one that crashed. */

@@ -2,12 +2,35 @@
 // ../programs/programs.ts implements it for users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
-import { IN_CLUSTER_VARIABLE, type StartReport } from "../../cli/run.ts";
-import type { ClusterConfig } from "../../config/options.ts";
+import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts";
 import { environmentName } from "../../config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../daemon/shared-checks.ts";
-import type { ConditionerMessage, HeldReport } from "../../daemon/link-conditioner.ts";
-import type { Member } from "./conditions.ts";
+import type { ConditionerMessage, HeldReport, StartReport } from "../../daemon/link-conditioner.ts";
+
+/** A node of the cluster, whether it is running or not. */
+export interface Member {
+	/** The port at which other nodes dial it, which is also its id. */
+	readonly port: number;
+	/** The port of the node's HTTP server. */
+	readonly http: number;
+	/** The ports of the nodes that it connects to when it starts. */
+	readonly peers: readonly number[];
+	/** A listener does not search; it only verifies and forwards the primes of others. Has no effect on a user's program. */
+	readonly isListener: boolean;
+	/** In a cluster that runs a node program written by the user: true if this node runs "our" program, gimps-node, instead (--ours). */
+	readonly isOurs: boolean;
+	/** Null while the node is down. */
+	process: NodeProcess | null;
+	/** True after a user has killed the node from the page. It is then not restarted automatically. */
+	isKilled: boolean;
+	/** While the node is down: when it is going to be restarted (null if that is not planned) and when it exited, in Unix seconds. */
+	restartsAt: number | null;
+	endedAt: number | null;
+	/** The last text that it wrote to stderr before it exited. */
+	stderrTail: string;
+	/** How many messages it holds back during a pause; null until it has reported a number. */
+	heldMessages: number | null;
+}
 
 export interface NodeProcess {
 	readonly pid: number;

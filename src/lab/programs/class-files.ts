@@ -1,10 +1,10 @@
 // The files that a class keeps in its folder: class.json, from which it continues after a restart,
 // and the teacher's table of results (results-table.ts).
 import { join } from "node:path";
-import { CommandError } from "../../cli/shutdown.ts";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf, listOf } from "../../http/schema.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
+import { CommandError } from "../../platform/shutdown.ts";
 import { formatResults } from "./results-table.ts";
 import { type ClassData, parseRecord, type StudentRecord } from "./student-record.ts";
 

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
 import { printableName } from "../../common/printable-name.ts";
 import type { Lesson, Student as ShownStudent } from "../../http/contract.ts";
-import type { Find } from "../../http/finds.ts";
+import type { Find } from "../../http/merge-finds.ts";
 import { listOf, numberOf, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";

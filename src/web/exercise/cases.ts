@@ -2,10 +2,34 @@
 // messages, and says what one call should have done. Since a case differs from the one before it in
 // a single respect, its failure reveals the cause. check-rules.ts runs them.
 import type { Message } from "../../protocol/respond.ts";
-import type { Bench, Case, Outcome } from "./check-rules.ts";
-import type { RuleId } from "./rules.ts";
+import type { Language } from "./languages.ts";
+import type { ModelNode } from "./model-node.ts";
+import type { Routine, RuleId } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
 import { nameOf, namesOf } from "./words.ts";
+
+export type Case = (bench: Bench) => void;
+
+/** What a case works with. `situation` is a sentence that tells the student what led to the call. */
+export interface Bench {
+	readonly node: ModelNode;
+	readonly receive: (message: Message, situation?: string) => Outcome;
+	readonly run: (routine: Routine, situation: string) => Outcome;
+	/** Further calls are made at another node. */
+	readonly switchTo: (id: number, peers: readonly number[]) => void;
+	/** Ends the case if the condition is false. `should` completes "The latest call should ...". */
+	readonly expect: (condition: boolean, should: string, cause: string | Readonly<Record<Language, string>>) => void;
+}
+
+/** What one call did. */
+export interface Outcome {
+	readonly alive: readonly number[];
+	readonly isRemembered: boolean;
+	readonly sent: readonly Message[];
+	/** A peer that gets two messages is listed twice. */
+	readonly recipients: readonly number[];
+	readonly evicted: readonly number[];
+}
 
 /** The node under test, its three peers, and a node that it does not know. */
 export const YOU = FIRST_ID;

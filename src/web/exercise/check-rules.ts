@@ -1,35 +1,11 @@
 // Checks the student's file against the rules (rules.ts) by running their cases (cases.ts), each
 // with a fresh copy of the file. For a rule that fails, it keeps the one call that shows why.
-import type { Message } from "../../protocol/respond.ts";
 import { SeededRandom } from "../../simulation/random.ts";
-import { CASES, PEERS, YOU } from "./cases.ts";
-import type { Language } from "./functions.ts";
+import { type Case, CASES, type Outcome, PEERS, YOU } from "./cases.ts";
+import type { Language } from "./languages.ts";
 import { ModelNode } from "./model-node.ts";
 import type { CallRecord, Program } from "./program.ts";
-import { ALL_RULES, firstFailing, type Routine, type RuleId, type Status, type Statuses } from "./rules.ts";
-
-export type Case = (bench: Bench) => void;
-
-/** What a case works with. `situation` is a sentence that tells the student what led to the call. */
-export interface Bench {
-	readonly node: ModelNode;
-	readonly receive: (message: Message, situation?: string) => Outcome;
-	readonly run: (routine: Routine, situation: string) => Outcome;
-	/** Further calls are made at another node. */
-	readonly switchTo: (id: number, peers: readonly number[]) => void;
-	/** Ends the case if the condition is false. `should` completes "The latest call should ...". */
-	readonly expect: (condition: boolean, should: string, cause: string | Readonly<Record<Language, string>>) => void;
-}
-
-/** What one call did. */
-export interface Outcome {
-	readonly alive: readonly number[];
-	readonly isRemembered: boolean;
-	readonly sent: readonly Message[];
-	/** A peer that gets two messages is listed twice. */
-	readonly recipients: readonly number[];
-	readonly evicted: readonly number[];
-}
+import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
 
 /** The call by which a rule fails. */
 export interface Evidence {

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatInt } from "../common/format.ts";
 import { type Score, TARGETS } from "./challenge.ts";
-import type { Language } from "./functions.ts";
+import type { Language } from "./languages.ts";
 import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "./rules.ts";
 
 interface RulesProps {

@@ -3,7 +3,7 @@
 // changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { backspace, difference, type Edit, indent, newLine, outdent, type Selection, toggleComment } from "./editing.ts";
-import type { Language } from "./functions.ts";
+import type { Language } from "./languages.ts";
 
 /** What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword. */
 const TOKENS: Readonly<Record<Language, RegExp>> = {

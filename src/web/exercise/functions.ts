@@ -10,14 +10,12 @@
 //
 // Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them. In Python no space
 // follows the # of a gap, so that removing it leaves the indentation right.
+import { COMMENT, type Language } from "./languages.ts";
 import { CHALLENGE_START, ROUTINES } from "./later-functions.ts";
 
-export type Language = "js" | "py";
 /** Hard mode is a part of the exercise: its routines are in the same file as `respond`. */
 export type Task = "exercise" | "challenge";
 
-export const LANGUAGES: Readonly<Record<Language, string>> = { js: "JavaScript", py: "Python" };
-export const COMMENT: Readonly<Record<Language, string>> = { js: "//", py: "#" };
 /** Stands for something that the student has to fill in. */
 export const BLANK = "___";
 

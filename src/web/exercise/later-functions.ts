@@ -1,6 +1,6 @@
 // The sample code for what follows `respond` (functions.ts): the two routines of hard mode, and the
 // function with which the challenge starts.
-import type { Language } from "./functions.ts";
+import type { Language } from "./languages.ts";
 import type { Routine } from "./rules.ts";
 
 interface RoutineCode {

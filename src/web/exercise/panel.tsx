@@ -1,7 +1,7 @@
 // The panel of feedback above the editor. feedback.ts decides what it says.
 import { classes } from "../common/ui.tsx";
 import type { Feedback, Offer } from "./feedback.ts";
-import { LANGUAGES } from "./functions.ts";
+import { LANGUAGES } from "./languages.ts";
 
 const OFFERS = { step: "Do this step for me", "hard mode": "Start hard mode", challenge: "Go on to the challenge", retry: "Try again" };
 

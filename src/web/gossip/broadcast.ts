@@ -1,7 +1,8 @@
 // Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from the server). It works out which copy
 // reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a "position" in that replay runs from 0
 // to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure functions.
-import { type Find, type Hop, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import type { Find, Hop } from "../../http/merge-finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
 
 /** One copy of the message, sent from one node to another. */

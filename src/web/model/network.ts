@@ -4,8 +4,9 @@
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such as a student's program or a phone,
 // has no HTTP interface that the server follows, so the page knows only what the watched nodes report about it (ForeignNode).
 import type { ClusterState } from "../../http/contract.ts";
-import { type Find, findKey, readFind } from "../../http/finds.ts";
+import { findKey, readFind } from "../../http/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
+import type { Find } from "../../http/merge-finds.ts";
 import type { LogLine, ShownState } from "../../http/reading.ts";
 import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
 import { joinNames, sum } from "../common/format.ts";

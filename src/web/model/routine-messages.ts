@@ -1,7 +1,6 @@
 // Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar routine messages all the time, which would bury the
 // interesting ones, so a run of routine messages is collapsed into one summary row.
 import type { Message } from "../../http/reading.ts";
-import type { NodeRecord } from "./node-record.ts";
 
 const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
 /** This many of the latest routine messages still get a row of their own. */
@@ -25,7 +24,10 @@ export function isRoutine(message: Message): boolean {
 }
 
 /** Returns the rows of the shortened log, newest first. `notable` lists the messages that are not routine, and reaches further back than `messages`. */
-export function summarise({ messages, notable }: NodeRecord, maxRows: number): (Message | Summary)[] {
+export function summarise(
+	{ messages, notable }: Readonly<Record<"messages" | "notable", readonly Message[]>>,
+	maxRows: number,
+): (Message | Summary)[] {
 	const rows: (Message | Summary)[] = [];
 	let routineRows = 0;
 	for (const [index, message] of messages.entries()) {

@@ -4,7 +4,8 @@ import { expect, test } from "vitest";
 import { runChallenge } from "../../../src/web/exercise/challenge-network.ts";
 import { TARGETS } from "../../../src/web/exercise/challenge.ts";
 import type { ChallengeResult } from "../../../src/web/exercise/evaluate.ts";
-import { type Language, startOf } from "../../../src/web/exercise/functions.ts";
+import { startOf } from "../../../src/web/exercise/functions.ts";
+import type { Language } from "../../../src/web/exercise/languages.ts";
 import { Program } from "../../../src/web/exercise/program.ts";
 import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 

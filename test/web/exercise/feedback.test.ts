@@ -1,8 +1,9 @@
 // What the exercise's panel tells a student: its hints lead to a working network, and it names the
 // usual mistakes, in both languages.
 import { describe, expect, test } from "vitest";
-import { BLANK, COMMENT, examplesOf, type Language, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
+import { BLANK, examplesOf, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
 import { headlineOf } from "../../../src/web/exercise/headline.ts";
+import { COMMENT, type Language } from "../../../src/web/exercise/languages.ts";
 import { viewOfNode } from "../../../src/web/exercise/trace.ts";
 import type { Result } from "../../../src/web/exercise/evaluate.ts";
 import { checkRules } from "../../../src/web/exercise/check-rules.ts";

@@ -2,8 +2,8 @@
 // exits, or when nobody reads its output any more. Also keeps long-running commands alive under nohup and on a full disk.
 import { fstatSync, readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
-import { lineWriter, ignoreClosedPipe } from "../platform/line-file.ts";
-import { processStat } from "../platform/process-stat.ts";
+import { lineWriter, ignoreClosedPipe } from "./line-file.ts";
+import { processStat } from "./process-stat.ts";
 
 /** A command cannot do what the user asked for. Its message is printed without a stack trace, and the exit code is 1. */
 export class CommandError extends Error {
