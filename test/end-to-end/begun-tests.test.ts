@@ -14,8 +14,8 @@ afterEach(() => bed.close());
 
 test("a save on the disk is continued, even if the database knows nothing of it", async () => {
 	const [port, folder] = [await freePorts(), bed.folder()];
-	// A prime, so that no factor ends the test, whose test outlasts this one.
-	const exponent = 756_839;
+	// A prime, so that no factor ends the test. It takes several seconds at least.
+	const exponent = 216_091;
 	const start = (from: number, to: number) =>
 		bed.node(
 			["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to, "--kind", "ll", ...STEADY_SEARCH].map(String),
@@ -28,7 +28,7 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 	await first.end("SIGTERM");
 	expect(existsSync(save)).toBe(true);
 	for (const name of ["ledger.sqlite", "identity.pem"]) rmSync(join(folder, `node-${port}`, name));
-	const second = await start(700_000, 800_000);
+	const second = await start(200_000, 300_000);
 	const [testing] = await until("a test is running", async () => {
 		const running = (await second.state()).search.testing;
 		return running.length > 0 && running;

@@ -32,9 +32,10 @@ const EXPIRES_AFTER_MS = 60 * DAY_MS;
 /**
  * However often it is repeated or passed to another key, a reservation times out after a fixed time
  * plus that of some tests on this node. 8 are enough for a machine with half of this node's speed
- * that runs 50 hours a week.
+ * that runs 50 hours a week. A test counts as at least a minute, since it was long for its holder
+ * even if this node is much faster, or has not measured its speed since its start.
  */
-const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25 };
+const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25, minTestMs: 60_000 };
 /** Untrusted keys together keep at most this many blocks from being chosen: those of 64 large machines. */
 const MAX_UNTRUSTED_BLOCKS = 1_024;
 const MAX_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
@@ -144,7 +145,8 @@ export class Reservations {
 		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
 		const tests = evidence.trust.isTrusted(key) ? TIMEOUT.trustedTests : TIMEOUT.untrustedTests;
-		const timesOutAt = (this.#firstReservedAt.get(exponent) ?? since) + TIMEOUT.ms + tests * 1_000 * secondsPerTest(exponent);
+		const timesOutAt =
+			(this.#firstReservedAt.get(exponent) ?? since) + TIMEOUT.ms + tests * Math.max(TIMEOUT.minTestMs, 1_000 * secondsPerTest(exponent));
 		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);
 	}
 

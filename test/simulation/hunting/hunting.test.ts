@@ -128,6 +128,17 @@ describe("a reservation", () => {
 		expect(runningOn(newcomer)).toEqual([ONLY]);
 	});
 
+	it("holds for some minutes even against a node that needs only a second for the test", () => {
+		const world = new Volunteers(1);
+		const [holder] = [start(world, { ...SINGLE, testMs: 2 * MINUTE_MS }), start(world, { ...SINGLE, workers: 0 })];
+		world.run(MINUTE_MS);
+		holder.stop();
+		const fast = start(world, { ...SINGLE, workers: 0, testMs: 1_000 });
+		world.run(MINUTE_MS);
+		restart(world, fast, 5 * MINUTE_MS, { workers: 1 });
+		expect(fast.workOn(ONLY)).toBe(0);
+	});
+
 	it.each([1, 2, 3])("goes to the node that has done more, though it began later and has just restarted; seed %i", (seed) => {
 		const world = new Volunteers(seed);
 		const earlier = start(world, SINGLE, true);
