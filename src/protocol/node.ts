@@ -24,7 +24,7 @@ import { idOfKey } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { Links, peersAssumedAlive } from "./links/links.ts";
 import { type AnyMessage, isSharedType, isSigned, type PrimeMessage } from "./messages/kinds.ts";
-import type { Received } from "./messages/parse.ts";
+import { hintForFalseClaim, type Received } from "./messages/parse.ts";
 import { Outbox } from "./outbox.ts";
 
 export class Node {
@@ -282,7 +282,7 @@ export class Node {
 			case "refuted": {
 				const { data: exponent, msg_originator, msg_forwarder } = output.message;
 				const code = msg_originator === msg_forwarder ? "false-claim" : "relayed-false-claim";
-				return this.links.penalise(now, link!, { code, exponent });
+				return this.links.penalise(now, link!, { code, exponent, ...hintForFalseClaim(exponent) });
 			}
 			case "suspended":
 				for (const peerLink of this.links.values()) peerLink.extendDeadline(now, output.forMs);
@@ -339,7 +339,7 @@ export class Node {
 		this.#toBase(now, { type: "verdict", claim: claim.message, verdict });
 		const { msg_originator, msg_forwarder } = claim.first;
 		if (verdict === "composite" && msg_originator === msg_forwarder)
-			this.links.penalise(now, this.links.linkTo(msg_originator), { code: "false-claim", exponent });
+			this.links.penalise(now, this.links.linkTo(msg_originator), { code: "false-claim", exponent, ...hintForFalseClaim(exponent) });
 	}
 
 	/** Decides every claim that the list of known primes can decide, and requests the next test unless one is running. */

@@ -29,6 +29,13 @@ describe("a foreign peer", () => {
 		expect(node.log.slice(before).filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	});
 
+	test("that sends a prime in place of its exponent gets a hint", async () => {
+		(await bed.peer(node, 40_077)).send("PRIME", { data: 8_191 });
+		expect((await node.logged("fault", { code: "false-claim" }))["hint"]).toBe(
+			"data is the exponent, not the prime itself: send 13 for 8191",
+		);
+	});
+
 	test("that forgets the newline or speaks HTTP is reported in the node's log and over HTTP", async () => {
 		const [silent, http] = await Promise.all([PlainPeer.dial(node.port, A), PlainPeer.dial(node.port, B)]);
 		silent.write(JSON.stringify({ msg_type: "PING", msg_id: 1, msg_forwarder: A, msg_originator: A, ttl: 0, data: null }));

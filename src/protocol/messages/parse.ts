@@ -1,5 +1,6 @@
 // Parses a line from a peer into a typed message or a protocol violation ("fault"). Parsing never throws. For invalid lines it also guesses what the author
 // of the peer did wrong.
+import { isKnownMersenne } from "../../search/exponents.ts";
 import { readLine, type Received as ReceivedOf } from "../base/messages.ts";
 import { MAX_JSON_DEPTH, SHORT_LINE_LENGTH } from "../limits.ts";
 import type { Fault } from "../links/penalty-scores.ts";
@@ -79,4 +80,10 @@ export function mistakeIn(line: string): string | undefined {
 export function mistakeInRest(rest: string): string | undefined {
 	const isCompleteJson = /^[^{]{0,4}\{.*\}\s*$/s.test(rest);
 	return isCompleteJson ? (mistakeIn(rest) ?? "no newline at the end of its message: a message is a line, and ends with \\n") : undefined;
+}
+
+/** The text of the original exercise says that `data` is the prime, so learners send 8191 where 13 is meant. */
+export function hintForFalseClaim(data: number): { readonly hint?: string } {
+	const exponent = Math.log2(data + 1);
+	return isKnownMersenne(exponent) ? { hint: `data is the exponent, not the prime itself: send ${exponent} for ${data}` } : {};
 }

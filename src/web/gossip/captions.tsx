@@ -234,5 +234,5 @@ function falseClaimNotice(): ComponentChild {
 	const count = claims.filter(({ peer, error }) => peer === first.peer && error === first.error).length;
 	const exponent = Number(first.error.split(" ")[1]);
 	const emphasis = [`${network.nameOf(first.peer)} claims that `, <Mersenne exponent={exponent} />, " is prime. No node believes it:"];
-	return <Explanation emphasis={emphasis} detail={`${plural(count, "node")} tested it, and it is not prime.`} />;
+	return <Explanation emphasis={emphasis} detail={`${plural(count, "node")} checked the claim, and the number is not prime.`} />;
 }
