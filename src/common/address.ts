@@ -1,5 +1,6 @@
 // Parses, formats and classifies network addresses: PORT (on this machine), HOST:PORT or [IPV6]:PORT.
 // Hosts are converted to a canonical form, so that a ban or a limit cannot be evaded by another spelling. No name is looked up in DNS.
+// ipaddr.js would replace only the patterns of ranges, for 4 KB more in each page, and pure folders use no packages.
 
 export interface Address {
 	/** In the canonical form that parseHost() returns, without brackets. */

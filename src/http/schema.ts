@@ -1,6 +1,7 @@
 // Lenient parsing of JSON from other programs, with an example object as the schema. The example gives the TypeScript type, and the default for each
 // field that is missing, an empty text, or of the wrong type. Unknown fields are dropped, and no input makes it throw:
 //   parseLike({ name: "?", ports: [0], parent: NUMBER }, { name: 7, ports: [80, 443], x: 1 })   gives   { name: "?", ports: [80, 443], parent: null }
+// A validator such as valibot would need a type and a fallback for each field, where this needs one example.
 // The default of a list is the empty list. Very long lists and texts are cut. The functions at the end read single values in the same lenient way.
 
 /** Far more than the links of a node, or the tests that it can run. */

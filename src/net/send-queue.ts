@@ -10,15 +10,17 @@ export interface OutboundLine {
 	readonly bytes: number;
 }
 
-/** One ndjson stream serialises all messages. It emits "data" before write() returns, so it can be used synchronously. */
-const ndjson = stringify();
-let lastLine = "";
-ndjson.on("data", (line: string) => (lastLine = line));
+/**
+ * One ndjson stream serialises all messages. It is not piped into the sockets, because a message
+ * often goes to many links, each with a bounded queue. Other files write JSON lines without the
+ * package, which ends them with \r\n on Windows, and read them without it, because its parser
+ * neither bounds a line nor survives a bad one (see line-splitter.ts).
+ */
+const serialiser = stringify();
 
 export function outboundLine(message: object): OutboundLine {
-	ndjson.write(message);
-	// On Windows the package ends lines with \r\n.
-	const text = lastLine.endsWith("\r\n") ? `${lastLine.slice(0, -2)}\n` : lastLine;
+	serialiser.write(message);
+	const text = `${String(serialiser.read()).trimEnd()}\n`;
 	return { text, bytes: Buffer.byteLength(text) };
 }
 
