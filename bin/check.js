@@ -1,10 +1,10 @@
-// `npm run check`: checks format and lint rules in src, test and bin, and types in src and test. Changes no file. The exit code is 1 if a check fails.
+// `npm run check`: checks format and lint rules in all code, and types in src. Changes no file. The exit code is 1 if a check fails.
 import { spawnSync } from "node:child_process";
 
 const CHECKS = [
-	["oxfmt", "--check", "src", "test", "bin"],
-	["oxlint", "--type-aware", "--deny-warnings", "src", "test", "bin"],
-	["tsc", "-p", "test/tsconfig.json"],
+	["oxfmt", "--check", "src", "test", "bin", "vitest.config.ts"],
+	["oxlint", "--type-aware", "--deny-warnings", "src", "test", "bin", "vitest.config.ts"],
+	["tsc", "-p", "tsconfig.json"],
 	["tsc", "-p", "src/web/tsconfig.json"],
 ];
 

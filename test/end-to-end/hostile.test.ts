@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Attacks by single peers. The node survives, answers honest peers, needs little memory, and accepts nothing false.
 import { once } from "node:events";
 import { randomBytes } from "node:crypto";

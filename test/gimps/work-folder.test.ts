@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // The files of a work folder, used by a process that is killed at random moments, and together with other programs.
 import { spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";

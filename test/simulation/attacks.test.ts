@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Tests that no attack by untrusted keys succeeds. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, it } from "vitest";
 import { type AttackName, ATTACKS } from "./attacks.ts";

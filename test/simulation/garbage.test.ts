@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 import { expect, it } from "vitest";
 import { blockOf } from "../../src/search/blocks.ts";
 import { GarbagePeer } from "./garbage-peer.ts";

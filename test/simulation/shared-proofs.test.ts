@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Tests networks whose nodes make PRP proofs. Proofs are checked instead of repeating tests, false ones are detected, and if a proof is not available the
 // test is repeated. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";

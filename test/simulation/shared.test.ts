@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Tests the shared search in virtual time, with real cores, drivers and protocol, and with simulated connections, engines, databases and signatures. A
 // failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";

@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Damaged databases: overwritten, truncated, with a single wrong bit, or made by other programs.
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from "node:fs/promises";

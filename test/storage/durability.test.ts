@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Data whose storage was acknowledged survives when the process is killed or the disk is full.
 import { spawnSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // The lock that allows only one process in a data folder.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";

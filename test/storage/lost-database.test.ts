@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // After a lost database a node must ask its peers for the end of its own journal before it signs a batch, but only if they may have batches that it lacks.
 import { mkdtemp, rename, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";

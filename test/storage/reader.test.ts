@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Reading a node's database without its lock, as `gimps-node results` does.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Compares whole residues of every kernel with those of BigInt: for every radix of the first stage, in every shape of a transform, with one thread and with several.
 import { setFlagsFromString } from "node:v8";
 import { expect, test } from "vitest";

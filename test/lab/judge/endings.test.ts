@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // The judge finishes no matter what the node does, leaves no process behind, and explains what went wrong.
 import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // gimps-node passes its own judge: all levels with the search of the base protocol, and the first three (five in a long run) with the shared search.
 import { afterAll, expect, test } from "vitest";
 import { CHECKS } from "../../../src/lab/judge/checks.ts";

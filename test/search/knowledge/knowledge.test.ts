@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../../src/search/exponents.ts";

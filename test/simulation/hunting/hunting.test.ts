@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Tests of months on machines that come and go: a short form of the scenarios, and the situations
 // that they are made of, one by one.
 import { describe, expect, it } from "vitest";

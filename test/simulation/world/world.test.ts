@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Runs the checker on worlds that are drawn from seeds. GIMPS_SEEDS=5000 runs more of them, and
 // `npm run simulate -- --worlds 1 --seed N` prints what happens in one.
 import { test } from "vitest";

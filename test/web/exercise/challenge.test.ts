@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // The challenge: flooding misses its targets, known techniques meet them and are named, and equal
 // behaviour has an equal score in both languages.
 import { expect, test } from "vitest";

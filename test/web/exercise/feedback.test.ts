@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // What the exercise's panel tells a student: its hints lead to a working network, and it names the
 // usual mistakes, in both languages.
 import { describe, expect, test } from "vitest";
