@@ -21,6 +21,11 @@ const MIN_ENGINE_EXPONENT = 1_300;
 const CLAIM_TIMEOUT_MS = 300_000;
 /** A shorter test reports its progress within a second or so. */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
+/**
+ * The core replaces a failed test at once. So from the second failure in a row it is told only
+ * after a pause, as long as the failures have lasted.
+ */
+const FAILURE_PAUSE_MS = { min: 1_000, max: 300_000 };
 
 interface RunningTest {
 	readonly exponent: number;
@@ -53,6 +58,8 @@ export class EngineAdapter {
 	/** An exponent can be in both collections, because the search may reach it while a claim of it is being tested. */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
+	/** When the first of the latest failures in a row happened; null if the latest test had a result. */
+	#failingSince: number | null = null;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -105,6 +112,7 @@ export class EngineAdapter {
 			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			const result = await test.result;
+			this.#failingSince = null;
 			this.testsDone++;
 			const proof =
 				"proof" in result && result.proof !== undefined
@@ -117,10 +125,23 @@ export class EngineAdapter {
 			else if (proof !== undefined) proofs.drop(proof.hash);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
-			if (!this.#removeIfCurrent(test)) return;
+			if (this.#searchTests.get(exponent) !== test) return;
 			onFailure("search-failed", error);
-			feed({ type: "test-failed", exponent });
+			this.#answerFailure(test);
 		}
+	}
+
+	#answerFailure(test: SearchTest): void {
+		const answer = (): void => {
+			if (this.#removeIfCurrent(test)) this.#dependencies.feed({ type: "test-failed", exponent: test.exponent });
+		};
+		if (this.#failingSince === null) {
+			this.#failingSince = performance.now();
+			return answer();
+		}
+		const { min, max } = FAILURE_PAUSE_MS;
+		const timer = setTimeout(answer, Math.min(max, Math.max(min, performance.now() - this.#failingSince)));
+		test.abort.signal.addEventListener("abort", () => clearTimeout(timer));
 	}
 
 	/** The second run of a prime takes as long as the first. A prime with a proof needs no second opinion to be believed, so it is returned before that run. */

@@ -1,6 +1,6 @@
 // Requests of the core to the engine, with a fake engine: their answers, the state that is shown, and cancelled tests.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
 import { SharedChecks } from "../../src/daemon/shared-checks.ts";
 import type { Input } from "../../src/node/events.ts";
@@ -101,6 +101,38 @@ test("an error of the engine is reported, and answers the test", async () => {
 	engine.fail(521, "no memory");
 	await nextTurn();
 	expect(inputs).toEqual(["search-failed: no memory", { type: "test-failed", exponent: 521 }]);
+});
+
+test("while every test fails, the failures are answered ever more slowly, until a test succeeds", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	onTestFinished(() => void vi.useRealTimers());
+	const engine = new FakeEngine();
+	const { adapter, inputs } = start(engine);
+	/** Like the search, this requests the next test as soon as a failure is answered. */
+	const countFailures = async (seconds: number): Promise<number> => {
+		let count = 0;
+		for (let second = 0; second < seconds; second++) {
+			if (count === 0 || inputs.splice(0).some((input) => typeof input === "object")) {
+				adapter.test(521);
+				await nextTurn();
+				engine.fail(521, "no memory");
+				count++;
+			}
+			await nextTurn();
+			vi.advanceTimersByTime(1_000);
+			await nextTurn();
+		}
+		adapter.cancelAll();
+		return count;
+	};
+	const count = await countFailures(240);
+	expect([count > 5, count < 15]).toEqual([true, true]);
+	expect(vi.getTimerCount()).toBe(0);
+	adapter.test(607);
+	await nextTurn();
+	engine.finish(607);
+	await nextTurn();
+	expect(await countFailures(2)).toBe(2);
 });
 
 test("a claimed prime is tested by the processes of the search if their tests are short, and otherwise in another one", async () => {
