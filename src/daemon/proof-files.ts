@@ -73,7 +73,7 @@ export class ProofFiles {
 			// The proof can be published even if the disk has no room for these.
 			await writeFile(this.#path(hash, "own"), "").catch((error: unknown) => this.#report(error));
 			if (prime !== undefined) await this.#keepForever(hash, prime).catch((error: unknown) => this.#report(error));
-			await this.#deleteOldest();
+			await this.#deleteOldest().catch((error: unknown) => this.#report(error));
 			return { power, bytes: size, hash };
 		} catch (error) {
 			return this.#report(error);
@@ -119,7 +119,7 @@ export class ProofFiles {
 		if (base !== 3 || refusal !== null) return { type: "false" };
 		await rename(path, this.#path(hash, "proof"));
 		this.#downloads.delete(hash);
-		await this.#deleteOldest();
+		await this.#deleteOldest().catch((error: unknown) => this.#report(error));
 		return { type: "holds", res64 };
 	}
 

@@ -1,6 +1,6 @@
 // Proof files on a real disk: they are sent and received in pieces, and accepted only after a check.
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, rm, utimes, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -57,6 +57,11 @@ async function addOwnProof(files: ProofFiles, content = CONTENT): Promise<string
 }
 
 const nextInput = (): Promise<Input> => until("the next input is fed", () => inputs.shift());
+
+test("an own proof is published although another proof vanishes during the clean-up", async () => {
+	await symlink(join(folder, "nothing"), join(folder, "vanished.proof"));
+	expect(await addOwnProof(open())).toBe(HASH);
+});
 
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
