@@ -13,7 +13,7 @@ import type { JournalsOutput } from "../journals/dependencies.ts";
 import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
-import { isNotice, type Notice } from "../notices.ts";
+import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
 import { Agenda } from "./agenda.ts";
@@ -35,6 +35,7 @@ import { Finders } from "./finders.ts";
 import { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Proofs } from "./proofs.ts";
+import { RestoredNotices } from "./restored-notices.ts";
 import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
 import type { Test } from "./stored-agenda.ts";
@@ -63,7 +64,7 @@ export class SharedSearch {
 	#smallDoneUpTo: number;
 	readonly #termination: Termination;
 	/** What earlier runs have left. Set from the input "start" until "loaded". */
-	#restored: (RestoredSearch & { readonly notices: [key: string, Notice][]; downloads: readonly PartialDownload[] }) | null = null;
+	#restored: (RestoredSearch & { readonly notices: RestoredNotices; downloads: readonly PartialDownload[] }) | null = null;
 	#isLoaded = false;
 	/** paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all. */
 	#mode: "searching" | "paused" | "stopped" = "stopped";
@@ -283,7 +284,7 @@ export class SharedSearch {
 
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
-		this.#restored = { ...restored, notices: [], downloads: [] };
+		this.#restored = { ...restored, notices: new RestoredNotices(), downloads: [] };
 		this.#agenda.restore(restored.agenda);
 		// A node takes new blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
@@ -310,12 +311,12 @@ export class SharedSearch {
 		for (const { key, ...statement } of records.finders) if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
 		for (const notice of records.notices ?? []) {
 			const { key } = this.#restored!.journals[notice.key]!;
-			this.#restored!.notices.push([key, notice]);
+			this.#restored!.notices.add(key, notice);
 		}
 	}
 
 	#onLoaded(now: number): void {
-		const { downloads, lease, notices: byKey, unwritten } = this.#restored!;
+		const { downloads, lease, notices: restoredNotices, unwritten } = this.#restored!;
 		const { journals, options, proofs, scheduler } = this;
 		this.#restored = null;
 		this.#isLoaded = true;
@@ -323,9 +324,9 @@ export class SharedSearch {
 		this.#nextTickAt = now;
 		journals.start(now);
 		this.evidence.disputes.endObsolete();
-		const notices = byKey.flatMap(([key, notice]) => {
+		const notices = [...restoredNotices.byKey].flatMap(([key, ofKey]) => {
 			const number = journals.table.find(key)?.number;
-			return number === undefined ? [] : { ...notice, key: number };
+			return number === undefined ? [] : ofKey.map((notice) => ({ ...notice, key: number }));
 		});
 		// Batches that arrived during the loading may stand before older ones.
 		notices.sort((a, b) => a.time - b.time);
@@ -487,7 +488,7 @@ export class SharedSearch {
 		finders.onBatch(now, journal, batch);
 		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
 		for (const notice of notices) {
-			if (this.#restored !== null) this.#restored.notices.push([journal.key, notice]);
+			if (this.#restored !== null) this.#restored.notices.add(journal.key, notice);
 			else scheduler.reservations.onNotice(now, notice);
 			if (this.#isLoaded && options.workers > 0) proofs.onNotice(now, notice);
 		}
