@@ -12,6 +12,8 @@ export const MIN_LEASE_SECONDS = 60;
 /** Leases that claim to last longer are rejected. */
 export const MAX_LEASE_SECONDS = 3_600;
 export const DAY_MS = 86_400_000;
+/** From this exponent on, a test takes about a minute or more on an ordinary machine. */
+export const MIN_ORDINARY_LONG_EXPONENT = 750_000;
 
 /**
  * A long test is likely to be interrupted, and too valuable to repeat. It is reserved in the journal
@@ -19,7 +21,7 @@ export const DAY_MS = 86_400_000;
  * would take a minute on an ordinary one.
  */
 export function isLongTest(exponent: number, seconds: number): boolean {
-	return seconds > (exponent < 750_000 ? 60 : 10);
+	return seconds > (exponent < MIN_ORDINARY_LONG_EXPONENT ? 60 : 10);
 }
 
 /** A new lease reaches nearly all nodes within this time. */

@@ -7,7 +7,8 @@
 // they keep from being tested, and for how long. Keys are given by the numbers of their journals.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { blockOf } from "../blocks.ts";
-import { DAY_MS, MAX_BLOCKS_PER_LEASE } from "../limits.ts";
+import { isPrime } from "../exponents.ts";
+import { DAY_MS, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
 import { type Notice, reservationIn } from "../notices.ts";
 import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -70,7 +71,7 @@ export class Reservations {
 		const since = this.of(key, exponent)?.since ?? writtenAt;
 		this.#delete(key, exponent);
 		const age = unixMs(now) - writtenAt;
-		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent)) return;
+		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent) || !isPrime(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
 		this.#add({ key, exponent, done, since, writtenAt });
 		if (!this.#firstReservedAt.has(exponent)) this.#firstReservedAt.set(exponent, writtenAt);
@@ -95,7 +96,8 @@ export class Reservations {
 
 	/** The reservations of the exponent by other keys that this node respects. */
 	rivalsOf(now: number, exponent: number): Reservation[] {
-		return [...(this.#byExponent.get(exponent)?.values() ?? [])].filter((each) => each.key !== OWN && this.#isLive(now, each));
+		const all = [...(this.#byExponent.get(exponent)?.values() ?? [])];
+		return all.filter((each) => this.#isWorthWaitingFor(each.key, exponent) && this.#isLive(now, each));
 	}
 
 	/** The blocks that this node must not choose, because another key has reserved an exponent in them. */
@@ -104,7 +106,7 @@ export class Reservations {
 		const trusted: number[] = [];
 		const untrusted = new Set<number>();
 		for (const { key, exponent } of this.#live(now)) {
-			if (key === OWN) continue;
+			if (!this.#isWorthWaitingFor(key, exponent)) continue;
 			if (trust.isTrusted(key)) trusted.push(blockOf(exponent).start);
 			else if (untrusted.size < MAX_UNTRUSTED_BLOCKS) untrusted.add(blockOf(exponent).start);
 		}
@@ -134,6 +136,16 @@ export class Reservations {
 
 	forget(key: number): void {
 		for (const exponent of this.#byKey.get(key)?.keys() ?? []) this.#delete(key, exponent);
+	}
+
+	/**
+	 * An untrusted key cannot reserve a small exponent that this node tests quickly. A block has up to
+	 * a hundred of those, each with its own timeout, so one after another would hold it up for a day.
+	 */
+	#isWorthWaitingFor(key: number, exponent: number): boolean {
+		const { evidence, secondsPerTest } = this.#dependencies;
+		if (key === OWN) return false;
+		return evidence.trust.isTrusted(key) || exponent >= MIN_ORDINARY_LONG_EXPONENT || isLongTest(exponent, secondsPerTest(exponent));
 	}
 
 	#live(now: number): Reservation[] {

@@ -1,0 +1,51 @@
+// What an untrusted key can achieve with reservations and offers of proofs that cost it nothing.
+import { expect, it } from "vitest";
+import { reservationToWire } from "../../../src/search/notices.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import type { Machine, MachineOptions } from "./machine.ts";
+import { HOUR_MS, Volunteers } from "./volunteers.ts";
+
+const MINUTE_MS = 60_000;
+/** The only exponent in its block that needs a test. */
+const ONLY = 5_000_077;
+
+function start(world: Volunteers, options: MachineOptions): Machine {
+	const machine = world.add(options);
+	machine.start();
+	return machine;
+}
+
+function publish(world: Volunteers, liar: Machine, records: readonly WireRecord[]): void {
+	for (const record of records) liar.search.journals.writer.add(world.clock.now, record);
+	liar.feed({ type: "storage", works: true });
+}
+
+it("reservations of numbers that need no test do not hold up their block", () => {
+	const world = new Volunteers(1);
+	const options = { from: ONLY - 5, to: ONLY, workers: 1, testMs: HOUR_MS, power: 0 };
+	const liar = start(world, { ...options, workers: 0 });
+	const honest = start(world, { ...options, workers: 0 });
+	publish(world, liar, [reservationToWire(ONLY - 1, 0.5)]);
+	world.run(MINUTE_MS);
+	honest.stop();
+	world.run(MINUTE_MS);
+	honest.start(options);
+	world.run(HOUR_MS + MINUTE_MS);
+	expect(honest.search.isFinished).toBe(true);
+});
+
+it("reserving one exponent after another does not hold up a block of short tests", () => {
+	const world = new Volunteers(1);
+	const options = { from: 9_216, to: 9_500, workers: 1, testMs: 100, power: 0 };
+	const liar = start(world, { ...options, workers: 0 });
+	const honest = start(world, options);
+	honest.feed({ type: "stop-search" });
+	const [block] = honest.search.evidence.knowledge.openBlocks(1, () => false);
+	for (const exponent of block!.open.slice(0, 3)) {
+		publish(world, liar, [reservationToWire(exponent, 0.5)]);
+		world.run(MINUTE_MS);
+		honest.feed({ type: "search" });
+		world.run(10 * MINUTE_MS);
+	}
+	expect(honest.search.isFinished).toBe(true);
+});
