@@ -116,9 +116,10 @@ export class BegunTests {
 		this.#entries.set(test.exponent, { ...entry, ...test, isLeft: undefined, isRunning: true });
 	}
 
+	/** A check does not reset the lost share, because anybody can provoke a short one. */
 	onTested(exponent: number): void {
+		if (this.#entries.get(exponent)?.reason === "own-block") this.lostShare = 0;
 		this.#entries.delete(exponent);
-		this.lostShare = 0;
 	}
 
 	/** A check or a second run is tried again, since nothing else would bring the node back to it. So is a test with much work in it. */

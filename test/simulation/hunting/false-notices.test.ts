@@ -1,5 +1,6 @@
 // What an untrusted key can achieve with reservations and offers of proofs that cost it nothing.
 import { expect, it } from "vitest";
+import { DAY_MS } from "../../../src/search/limits.ts";
 import { reservationToWire } from "../../../src/search/notices.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Machine, MachineOptions } from "./machine.ts";
@@ -48,4 +49,21 @@ it("reserving one exponent after another does not hold up a block of short tests
 		world.run(10 * MINUTE_MS);
 	}
 	expect(honest.search.isFinished).toBe(true);
+});
+
+it("a node finishes a test although it is outdone in each, and has short checks to do in between", () => {
+	const world = new Volunteers(1);
+	const options = { from: 5_000_000, to: 6_000_000, workers: 1, testMs: 4 * DAY_MS, power: 0 };
+	const [liar, honest] = [start(world, { ...options, workers: 0 }), start(world, options)];
+	const checks = [4_099, 4_111, 4_127, 4_129, 4_133, 4_139, 4_153, 4_157];
+	for (const check of checks) {
+		world.run(DAY_MS);
+		honest.search.evidence.checks.add(check, "prime");
+		const reservations = [...honest.running.keys()].map((exponent) => reservationToWire(exponent, 0.99));
+		publish(world, liar, reservations);
+		world.run(MINUTE_MS);
+		if (honest.running.delete(check))
+			honest.feed({ type: "tested", exponent: check, outcome: { kind: "LL", res64: "A".repeat(16), shift: 1 } });
+	}
+	expect(honest.tested.length).toBeGreaterThan(0);
 });
