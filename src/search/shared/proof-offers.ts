@@ -49,9 +49,14 @@ export class ProofOffers {
 		return this.#offersOf(exponent).some((offer) => offer.journal === journal);
 	}
 
+	/**
+	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least often:
+	 * anybody can offer a file that does not exist.
+	 */
 	best(exponent: number): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
 		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
+		offers.sort((a, b) => a.failedDownloads - b.failedDownloads);
 		return offers.find(({ journal }) => trust.isTrusted(journal.number)) ?? offers[0];
 	}
 

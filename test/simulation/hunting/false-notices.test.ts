@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { reservationToWire } from "../../../src/search/notices.ts";
+import { proofToWire } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Machine, MachineOptions } from "./machine.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";
@@ -66,4 +67,17 @@ it("a node finishes a test although it is outdone in each, and has short checks 
 			honest.feed({ type: "tested", exponent: check, outcome: { kind: "LL", res64: "A".repeat(16), shift: 1 } });
 	}
 	expect(honest.tested.length).toBeGreaterThan(0);
+});
+
+it("the offer of a proof that never arrives does not hide a real proof of the same exponent", () => {
+	const world = new Volunteers(1);
+	const options = { from: ONLY, to: ONLY, workers: 1, testMs: 10 * DAY_MS };
+	const prover = start(world, options);
+	world.run(MINUTE_MS);
+	const [liar, checker] = [start(world, { ...options, workers: 0 }), start(world, options)];
+	world.run(9 * DAY_MS);
+	const proof = { exponent: ONLY, power: 9, bytes: 10 * Math.ceil(ONLY / 8) + 60, hash: "f".repeat(43) };
+	publish(world, liar, [[ONLY, "R", "A".repeat(16), 1], proofToWire(proof)]);
+	world.run(3 * DAY_MS);
+	expect([prover.tested.length, checker.checked.length]).toEqual([1, 1]);
 });
