@@ -72,14 +72,16 @@ describe("tests with proofs", () => {
 			const liar = network.daemons[NODES]!;
 			liar.lie = LIES.proof;
 			liar.checksInvariants = false;
+			const honestKeys = honest.map(({ key }) => key);
 			const { refused } = runSearch(network, honest);
 			network.expectCorrectResults(honest);
-			// The liar may also be detected by another node's proof for the same exponent.
-			expect([seed, refused.filter((key) => key !== liar.key)]).toEqual([seed, []]);
+			// The liar takes a new key whenever it learns of a wrong result of its own.
+			// It may also be detected by another node's proof for the same exponent.
+			expect([seed, refused.filter((key) => honestKeys.includes(key))]).toEqual([seed, []]);
 			for (const { core } of honest) {
 				const { evidence, journals } = core.shared!;
-				const number = journals.table.find(liar.key)?.number;
-				expect([seed, number !== undefined && evidence.trust.isTrusted(number)]).toEqual([seed, false]);
+				const trusted = evidence.trust.trustedKeys.map((number) => journals.table.get(number).key);
+				expect([seed, trusted.filter((key) => !honestKeys.includes(key))]).toEqual([seed, []]);
 			}
 		}
 	});
