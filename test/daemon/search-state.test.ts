@@ -11,10 +11,11 @@ import { SharedNetwork } from "../simulation/shared-network.ts";
 const SEED = 7;
 const RANGE = { from: 20_000, to: 24_000 };
 
-function reportOf(network: SharedNetwork, daemon: SimulatedDaemon): ReturnType<typeof createSearchReport> {
+function reportOf(network: SharedNetwork, daemon: SimulatedDaemon, to: number | null = RANGE.to): ReturnType<typeof createSearchReport> {
 	return createSearchReport({
 		key: daemon.key,
-		...RANGE,
+		from: RANGE.from,
+		to,
 		core: daemon.core,
 		searchRate: new SearchRate(),
 		lists: { counts: null },
@@ -30,6 +31,26 @@ it("contains no gap below the search range", () => {
 	while (readSearch().gaps.length === 0) network.run(1_000);
 	expect(readSearch()).toMatchObject({ frontier: expect.toSatisfy((frontier: number) => frontier < RANGE.from + 128) });
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
+});
+
+it("is reported although thousands of keys hold full leases", () => {
+	const network = new SharedNetwork({ seed: SEED, nodes: 1, secondsPerTest: 0.5, ...RANGE });
+	const [daemon] = network.daemons as [SimulatedDaemon];
+	network.start();
+	network.run(1_000);
+	const { journals, scheduler } = daemon.core.shared!;
+	for (let index = 0; index < 3_000; index++) {
+		const key = `key ${index}`;
+		const cells = Array.from({ length: 64 }, (_, cell) => 1_000_000 + 8 * (64 * index + cell));
+		scheduler.leases.add(network.clock.now, journals.admit(network.clock.now, key)!.number, {
+			key,
+			number: 1,
+			cells,
+			seconds: 60,
+			sig: "",
+		});
+	}
+	expect(reportOf(network, daemon, null)().cells_leased).toBeGreaterThanOrEqual(3_000 * 64);
 });
 
 it("lists the long test of a node that is switched off, and when it was last seen", () => {

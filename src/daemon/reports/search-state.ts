@@ -80,11 +80,9 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
 	// The strip is the page's bar chart: the search range divided into columns, each with the number of its exponents in each state.
-	const highest = Math.max(
-		frontier ?? from,
-		status.highest ?? from,
-		...[...leasedBlocks, reservations.at(-1)?.exponent ?? from].filter((at) => to === null || at <= to),
-	);
+	// There may be too many leased blocks to pass them as arguments.
+	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
+	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });
 	const blocksByLease = shownLeases.map((lease) => lease.blocks);
 	const strip = stripState(layout, core.countStates(layout.bounds), blocksByLease);
