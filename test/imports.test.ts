@@ -134,7 +134,7 @@ describe("the base protocol", () => {
 	});
 
 	it("is small enough to be read at once", () => {
-		expect(inside.reduce((lines, file) => lines + read(file).split("\n").length - 1, 0)).toBeLessThanOrEqual(900);
+		expect(inside.reduce((characters, file) => characters + read(file).length, 0)).toBeLessThanOrEqual(45_000);
 	});
 });
 
